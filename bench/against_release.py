@@ -108,8 +108,10 @@ def hashes(steels: dict[str, str], work: Path, _pairs: int) -> dict[str, object]
     run(steels["other"], "train", base, "--dir", work / "base", "--workers", 1)
     run(steels["other"], "export", work / "base", "--tokenizer", TOKENIZER, "--out", inputs / "model")
     # A random model never answers correctly, so a built-in reward would leave all advantages at zero.
-    (inputs / "reward.sh").write_text('while IFS= read -r line; do echo "${#line}"; done\n')
-    reward = {"command": ["sh", str(inputs / "reward.sh")]}
+    (inputs / "reward.py").write_text(
+        'import json, sys\nfor line in sys.stdin:\n    print(len(json.dumps(json.loads(line)["completion"])))\n'
+    )
+    reward = {"command": [sys.executable, str(inputs / "reward.py")]}
     rollouts = {"completions": 3, "prompt_tokens": 64, "new_tokens": 7, "reward": reward}
     recipes = [
         base,

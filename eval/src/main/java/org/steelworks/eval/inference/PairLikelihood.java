@@ -15,7 +15,7 @@ public record PairLikelihood(double chosen, int chosenTokens, double rejected, i
     /** Scores a pair. Returns empty if its answers are equal, or if the context or the chat template cannot take it. */
     public static Optional<PairLikelihood> of(
             LanguageModel model, ChatPrompt chat, Example.Pair pair, BooleanSupplier cancelled) {
-        ChatRequest request = new ChatRequest(pair.conversation().messages());
+        ChatRequest request = pair.conversation().toRequest();
         int[] prompt;
         int[] chosen;
         int[] rejected;

@@ -155,7 +155,12 @@ public record TextGenerator(LanguageModel model) {
 
     /** The text of generated tokens. Special tokens are left out, except for the tags of a reasoning block. */
     public String text(int[] ids) throws IOException {
-        return TextStream.decode(model.tokenizer(), ids);
+        return text(model.tokenizer(), ids);
+    }
+
+    /** Like {@link #text(int[])}, without a model. */
+    public static String text(Tokenizer tokenizer, int[] ids) {
+        return TextStream.decode(tokenizer, ids);
     }
 
     private void checkIds(int[] prompt) {

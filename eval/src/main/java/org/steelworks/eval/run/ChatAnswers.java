@@ -48,10 +48,9 @@ final class ChatAnswers {
      * @param endsInReasoningBlock whether the prompt ends inside a reasoning block
      */
     record Prompt(String text, int truncated, int[] ids, boolean endsInReasoningBlock) {
-        static Prompt of(ChatPrompt chat, List<ChatMessage> messages, int truncated) {
-            ChatRequest request = new ChatRequest(messages);
+        static Prompt of(ChatPrompt chat, ChatRequest request, int truncated) {
             return new Prompt(
-                    messages.get(messages.size() - 1).text(),
+                    request.messages().get(request.messages().size() - 1).text(),
                     truncated,
                     chat.ids(request),
                     chat.opensReasoning(request));
@@ -106,7 +105,7 @@ final class ChatAnswers {
     private Prompt question(String questionText, int truncated, UnaryOperator<String> toUserMessage)
             throws IOException {
         String text = toUserMessage.apply(questionText.substring(questionText.offsetByCodePoints(0, truncated)));
-        return Prompt.of(model.chat(), conversation(model, text), truncated);
+        return Prompt.of(model.chat(), new ChatRequest(conversation(model, text)), truncated);
     }
 
     /**

@@ -153,6 +153,7 @@ public final class EvalRun {
                     GenerationQueue queue = model.newQueue(TORCH_CPU_BATCH_SIZE, cancelled)) {
                 Map<TaskRun, List<ObjectNode>> samples =
                         new SampleCollector(runs, journal, listener, cancelled).collect(queue);
+                spec.promptOptions().reward().finish();
                 ScoreReport report = writeResults(model, samples, journal.initialSize(), startMillis, annotator);
                 journal.remove();
                 return report;

@@ -50,6 +50,9 @@ final class ExamplesRun implements TaskRun {
     private static final String REWARD = "reward";
     private static final String PREFERENCE_ACCURACY = "preference_acc";
 
+    /** Part of a sample's hash, so that the journaled rewards of earlier releases are computed again. */
+    private static final String REWARD_SCORING = " scoring 2";
+
     /** The maximum answer length for rewards other than exact match. */
     private static final int MAX_ANSWER_TOKENS = 2048;
 
@@ -85,7 +88,7 @@ final class ExamplesRun implements TaskRun {
         for (CustomExamples.Question question : data.questions()) {
             ChatAnswers.Prompt prompt;
             try {
-                prompt = ChatAnswers.Prompt.of(chat, messages(question), 0);
+                prompt = ChatAnswers.Prompt.of(chat, request(question), 0);
             } catch (IllegalArgumentException e) {
                 throw new InvalidTaskData(question.location() + ": " + e.getMessage() + "; fix or remove the row", e);
             }
@@ -118,6 +121,10 @@ final class ExamplesRun implements TaskRun {
                 .toList();
     }
 
+    private ChatRequest request(CustomExamples.Question question) {
+        return question.conversation().withMessages(messages(question)).toRequest();
+    }
+
     private boolean fillsContext(ChatAnswers.Prompt prompt) {
         return prompt.ids().length >= model.spec().maxPositions();
     }
@@ -137,6 +144,7 @@ final class ExamplesRun implements TaskRun {
     public String promptHash(long sample) {
         CustomExamples.Question question = data.questions().get((int) sample);
         return Sha256.of(reward.name()
+                + (isExactMatch() ? "" : REWARD_SCORING)
                 + (classes.isPresent() ? model.classes() : "")
                 + question.row()
                 + (question.accepted().texts().size() > 1 ? question.accepted().texts() : "")
@@ -160,7 +168,7 @@ final class ExamplesRun implements TaskRun {
             ChatAnswers.putResponse(prompt, 0, "", false, line);
             sink.accept(grade(question, line));
         } else if (classes.isPresent()) {
-            ClassTrie trie = classes.get().after(new ChatRequest(messages(question)));
+            ClassTrie trie = classes.get().after(request(question));
             TextGenerator.Settings settings = trie.untilDecided(Sampling.GREEDY);
             queue.add(prompt.ids(), settings, () -> Generator.TokenListener.NEVER_STOP, completion -> {
                 String answer = trie.classOf(completion.ids());
@@ -196,7 +204,12 @@ final class ExamplesRun implements TaskRun {
         String answer = ChatAnswers.answer(line);
         double value = isExactMatch() && question.accepted().accepts(answer)
                 ? 1
-                : reward.score(question.row(), isExactMatch() ? answer : ChatAnswers.response(line));
+                : reward.score(
+                        question.row(),
+                        new ExampleReward.Response(
+                                ChatAnswers.response(line),
+                                answer,
+                                line.path(ChatAnswers.CUT_OFF).asDouble() > 0));
         ChatAnswers.putVerdict(line, answer.strip(), "", !answer.isBlank(), value > 0);
         return line.put(REWARD, value);
     }

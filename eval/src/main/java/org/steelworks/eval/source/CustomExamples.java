@@ -21,6 +21,7 @@ import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.eval.task.reward.ExactMatch;
 import org.steelworks.eval.task.reward.ExampleReward;
 import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.ParsedConversation;
 
 /**
  * User-supplied questions with answers, read with the formats and column rules of {@code steel finetune}. For a folder,
@@ -33,24 +34,28 @@ import org.steelworks.text.chat.ChatMessage;
 public record CustomExamples(
         List<Question> questions, long available, List<String> notes, Optional<AnswerColumn> answerColumn) {
     /**
-     * @param messages the conversation before the last answer
+     * @param conversation the conversation before the last answer
      * @param row all fields, with the last question in {@code prompt} and the reference in {@code answer}
      * @param pair the row as a preference pair, if it is one
      */
     public record Question(
             String location,
-            List<ChatMessage> messages,
+            ParsedConversation conversation,
             ObjectNode row,
             Optional<Example.Pair> pair,
             AcceptedAnswers accepted) {
+        public List<ChatMessage> messages() {
+            return conversation.messages();
+        }
+
         Question accepting(List<String> more) {
-            return new Question(location, messages, row, pair, accepted.with(more));
+            return new Question(location, conversation, row, pair, accepted.with(more));
         }
 
         /** Replaces the reference with another spelling. */
         Question expecting(String answer) {
             return new Question(
-                    location, messages, row.deepCopy().put("answer", answer), pair, accepted.map(text -> answer));
+                    location, conversation, row.deepCopy().put("answer", answer), pair, accepted.map(text -> answer));
         }
 
         /** The reference answer as text, with its reasoning. */
@@ -130,6 +135,7 @@ public record CustomExamples(
         }
         List<String> notes = new ArrayList<>(layout.roles().lines());
         notes.addAll(collector.notes());
+        notes.addAll(reader.warnings());
         List<Question> questions = collector.questions();
         invalid.check(rows, "are not valid examples and are left out").ifPresent(notes::add);
         if (questions.isEmpty()) {

@@ -36,7 +36,7 @@ final class CustomQuestions {
         }
 
         @Override
-        public double score(ObjectNode row, String answer) {
+        public double score(ObjectNode row, Response response) {
             throw new UnsupportedOperationException("questions are only read");
         }
     }

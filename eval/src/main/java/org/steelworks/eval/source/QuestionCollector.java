@@ -35,6 +35,7 @@ final class QuestionCollector {
         boolean joinable = joinsRows
                 && question.accepted().isFreeText()
                 && question.pair().isEmpty()
+                && question.conversation().tools() == null
                 && !question.row().path("answer").isContainerNode();
         Set<String> known = joinable ? references.get(question.messages()) : null;
         if (known != null && known.addAll(question.accepted().texts())) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -14,10 +15,13 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.finetune.column.AcceptedAnswers;
 import org.steelworks.data.finetune.column.AnswerColumn;
 import org.steelworks.data.finetune.example.DataLayout;
+import org.steelworks.data.finetune.row.ChatMarkers;
 import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.ExampleFormat;
 import org.steelworks.data.finetune.row.ExampleReader;
 import org.steelworks.data.finetune.row.FieldMap;
+import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.data.finetune.row.ProgramInput;
 import org.steelworks.data.finetune.row.RowValue;
 import org.steelworks.data.read.record.JsonRow;
 import org.steelworks.data.read.record.RawLine;
@@ -40,6 +44,10 @@ final class QuestionReader {
 
     /** The mapped columns that no row has had so far. */
     private final Set<String> missingColumns = new TreeSet<>();
+
+    private final ChatMarkers.Tally markers = new ChatMarkers.Tally();
+    private long invalidPairs;
+    private String firstInvalidPair = "";
 
     /** @param allReferences whether other columns with references count too */
     QuestionReader(DataLayout layout, ExampleReward reward, boolean allReferences) {
@@ -67,28 +75,51 @@ final class QuestionReader {
             missingColumns.removeIf(column -> RowValue.of(row).at(column) != null);
             prompt = prompt(row);
         } catch (InvalidConversation e) {
-            String message = e.getMessage()
-                    .replaceFirst("; data\\.fields[^;]*$", "; name other fields with --prompt and --answer")
-                    .replace(FieldRole.SECTION, "--");
-            throw new InvalidTaskData(location + ": " + message, e);
+            throw new InvalidTaskData(location + ": " + FieldMap.withOptionNames(e.getMessage()), e);
         }
         if (prompt.undesirable()) {
             return Optional.empty();
         }
-        String problem = prompt.conversation().tools() == null
-                ? reward.validationError(prompt.fields())
-                : "it defines tools, which an evaluation cannot show to the model; remove the row";
+        String problem = reward.validationError(prompt.fields());
         if (!problem.isEmpty()) {
             throw new InvalidTaskData(location + ": " + problem);
         }
-        Optional<Example.Pair> pair =
-                mapsAnswer ? Optional.empty() : tryRead(RunKind.DPO, row).map(Example.Pair.class::cast);
+        markers.add(ChatMarkers.COMMON.firstIn(prompt), location);
+        Optional<Example.Pair> pair = mapsAnswer ? Optional.empty() : pair(row, location);
         JsonNode reference = prompt.fields().path("answer");
         String expected = reference.isContainerNode() ? reference.toString() : FinalAnswer.of(reference.asText(""));
         AcceptedAnswers accepted =
                 AcceptedAnswers.of(expected, row, fields, hasClasses).withColumns(furtherReferences, row);
         return Optional.of(new CustomExamples.Question(
-                location, prompt.conversation().messages(), prompt.fields(), pair, accepted));
+                location,
+                prompt.conversation(),
+                reward.isProgram() ? prompt.programInput() : prompt.fields(),
+                pair,
+                accepted));
+    }
+
+    private Optional<Example.Pair> pair(JsonNode row, String location) {
+        try {
+            return Optional.of((Example.Pair) readAs(RunKind.DPO, row));
+        } catch (InvalidConversation e) {
+            boolean isPair = e.kind() == InvalidConversation.Cause.SEVERAL_MESSAGES
+                    || e.kind() == InvalidConversation.Cause.OTHER_PROMPT;
+            if (isPair && invalidPairs++ == 0) {
+                firstInvalidPair = InputReport.escapeControlCharacters(location + ": " + e.getMessage());
+            }
+            return Optional.empty();
+        }
+    }
+
+    /** Returns the warnings about the rows that were read. */
+    List<String> warnings() {
+        List<String> warnings = new ArrayList<>();
+        markers.warning().ifPresent(warnings::add);
+        if (invalidPairs > 0) {
+            warnings.add("warning: preference_acc leaves out invalid pairs: " + invalidPairs + ". The first: "
+                    + firstInvalidPair);
+        }
+        return warnings;
     }
 
     /** Refuses a mapped column that no row had. Such rows are read by their standard columns instead. */
@@ -125,7 +156,11 @@ final class QuestionReader {
         values.put("prompt", messages.get(last - 1).text())
                 .put("answer", messages.get(last).withInlineReasoning().text());
         return new Example.Prompt(
-                conversation.withMessages(messages.subList(0, last)), example.format(), values, example.undesirable());
+                conversation.withMessages(messages.subList(0, last)),
+                example.format(),
+                values,
+                ProgramInput.of(row, values, values.get("answer")),
+                example.undesirable());
     }
 
     private Example readAs(RunKind kind, JsonNode row) {

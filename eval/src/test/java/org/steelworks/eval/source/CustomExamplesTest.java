@@ -66,6 +66,20 @@ class CustomExamplesTest {
     }
 
     @Test
+    void shouldWarnAboutChatMarkersAndInvalidPairs() throws IOException {
+        String rows =
+                "{'prompt': 'P', 'chosen': [{'role': 'assistant', 'content': 'a'}, {'role': 'tool', 'content': 'b'},"
+                        + " {'role': 'assistant', 'content': 'c'}], 'rejected': 'd'}~{'prompt': '[INST] Q', 'chosen': 'a', 'rejected': 'b'}";
+
+        CustomExamples examples = read(rows, 9);
+
+        assertThat(examples.questions())
+                .map(question -> question.pair().isPresent())
+                .containsExactly(false, true);
+        assertThat(String.join("\n", examples.notes())).contains("1 row already has chat markers", "invalid pairs: 1");
+    }
+
+    @Test
     void shouldNotScoreATestSplitWithoutLabels() throws IOException {
         assertThat(read(CLASSES, 99).questions()).hasSize(10);
         assertThatThrownBy(() -> read(CLASSES.resolve("data/test-00000-of-00001.parquet"), 99))

@@ -17,6 +17,7 @@ import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.reward.RewardFunction.Answer;
 import org.steelworks.core.reward.RewardFunction.ScoredAnswer;
+import org.steelworks.core.reward.RewardFunction.Verdict;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.gpu.kernel.DeviceProgress;
@@ -180,7 +181,7 @@ record GrpoWork(
         if (zeroGradient) {
             loss = withFullTokenCount(loss, completions);
         }
-        addRewardMetrics(loss.metricSums(), rewards, scores);
+        addRewardMetrics(loss.metricSums(), rewards, scores, completions);
         double[] digest = AnswerDigest.words(
                 sampleIndex, completions.stream().map(Answer::ids).toList(), rewards);
         System.arraycopy(digest, 0, loss.metricSums(), Metric.DIGEST.ordinal(), digest.length);
@@ -265,7 +266,8 @@ record GrpoWork(
         return MicroBatch.ofRows(rows, completions.size()).withGroupSize(completions.size());
     }
 
-    private static void addRewardMetrics(double[] metrics, double[] rewards, List<ScoredAnswer> scores) {
+    private static void addRewardMetrics(
+            double[] metrics, double[] rewards, List<ScoredAnswer> scores, List<Answer> completions) {
         double mean = Arrays.stream(rewards).average().orElse(0);
         double sumSquaredDeviations = Arrays.stream(rewards)
                 .map(reward -> (reward - mean) * (reward - mean))
@@ -275,15 +277,15 @@ record GrpoWork(
         metrics[Metric.REWARD.ordinal()] = Arrays.stream(rewards).sum();
         metrics[Metric.REWARD_STD.ordinal()] = Math.sqrt(sumSquaredDeviations / Math.max(1, rewards.length - 1));
         metrics[Metric.EQUAL_GROUPS.ordinal()] = Advantages.allEqual(rewards) ? 1 : 0;
-        for (int i = 0; i < scores.size(); i++) {
-            Metric verdict =
-                    switch (scores.get(i).verdict()) {
-                        case RIGHT -> Metric.RIGHT;
-                        case WRONG -> Metric.WRONG;
-                        case NO_ANSWER -> Metric.NO_ANSWER;
-                        case CUT_OFF -> Metric.CUT_OFF;
-                    };
-            metrics[verdict.ordinal()]++;
-        }
+        metrics[Metric.RIGHT.ordinal()] = count(scores, Verdict.RIGHT);
+        metrics[Metric.WRONG.ordinal()] = count(scores, Verdict.WRONG);
+        metrics[Metric.NO_ANSWER.ordinal()] = count(scores, Verdict.NO_ANSWER);
+        metrics[Metric.CUT_OFF.ordinal()] = (double)
+                completions.stream().filter(answer -> !answer.hasStopToken()).count();
+    }
+
+    private static double count(List<ScoredAnswer> scores, Verdict verdict) {
+        return (double)
+                scores.stream().filter(score -> score.verdict() == verdict).count();
     }
 }

@@ -296,6 +296,15 @@ public final class RunDevice implements AutoCloseable {
         this.listener = answerListener;
     }
 
+    /** Lets the reward function finish if this is the run's last step. Call it before the step's sums are reported. */
+    public void finishRewards(long step) {
+        if (grpo != null && step == grpo.setup().train().steps()) {
+            long startNs = System.nanoTime();
+            rewardFunction.finish(DeviceProgress::advance);
+            grpo.rewardNs().addAndGet(System.nanoTime() - startNs);
+        }
+    }
+
     /** The total time that this worker has spent on scoring answers. */
     public long rewardNs() {
         return grpo == null ? 0 : grpo.rewardNs().get();

@@ -229,6 +229,7 @@ final class DeviceTasks {
                                         digests -> agentExecutor.accept(
                                                 () -> machine.onAuditComputed(generation, step, digests)))
                                 : runDevice.compute(step, leaves, tokens, cancelled, listener);
+                        runDevice.finishRewards(step);
                         LeafSums leafSums = nonFinite.get() ? computed.markedNonFinite() : computed;
                         long rewardNs = runDevice.rewardNs() - rewardsBeforeNs;
                         LeafEffort effort = meter.finish(gate.waitedNs() + rewardNs);

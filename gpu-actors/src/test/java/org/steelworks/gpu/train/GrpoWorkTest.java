@@ -58,7 +58,7 @@ class GrpoWorkTest {
         public void close() {}
     }
 
-    private record Result(long targets, double tokens, List<Integer> sections, float[] gradient) {}
+    private record Result(long targets, double tokens, double cutOff, List<Integer> sections, float[] gradient) {}
 
     /** The smallest entropy bonus is zero in fp32, but forces a full pass for every group. */
     @ParameterizedTest
@@ -71,6 +71,9 @@ class GrpoWorkTest {
 
             assertThat(withSkipping).usingRecursiveComparison().isEqualTo(full);
             assertThat(full.tokens()).isGreaterThan(24);
+            assertThat(full.cutOff())
+                    .as("truncated completions, although all are right")
+                    .isPositive();
             assertThat(full.gradient()).isNotEqualTo(new float[full.gradient().length]);
         });
     }
@@ -106,6 +109,7 @@ class GrpoWorkTest {
             return new Result(
                     loss.targetCount(),
                     loss.metricSums()[GrpoLoss.Metric.TOKENS.ordinal()],
+                    loss.metricSums()[GrpoLoss.Metric.CUT_OFF.ordinal()],
                     sections,
                     values(gradient));
         }

@@ -11,7 +11,7 @@ import java.util.Map;
  */
 @FunctionalInterface
 public interface AnswerKeyRule {
-    /** Accepts every row. Used if there is no reward, or if the reward is an external program. */
+    /** Accepts every row. Used if there is no reward. */
     AnswerKeyRule NONE = row -> "";
 
     /** Explains why the reward cannot use the reference answer, or returns an empty string if it can. */

@@ -54,7 +54,7 @@ public record DataLayout(
     }
 
     /** A layout without an account of its columns. */
-    DataLayout(List<Path> paths, Content content, Map<FieldRole, String> fields) {
+    public DataLayout(List<Path> paths, Content content, Map<FieldRole, String> fields) {
         this(paths, content, fields, RoleReport.NONE, Optional.empty());
     }
 

@@ -14,6 +14,7 @@ import org.steelworks.core.spec.ExamplesSpec.LossScope;
 import org.steelworks.core.spec.ExamplesSpec.OverlengthPolicy;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.finetune.example.ChatEncoder.Encoded;
+import org.steelworks.data.finetune.row.ChatMarkers;
 import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.ExampleReader;
 import org.steelworks.data.finetune.row.FieldUse;
@@ -46,9 +47,10 @@ final class ExampleEncoder {
     private final int maxTokens;
     private final OverlengthPolicy overlengthPolicy;
     private final boolean needsAnswer;
+    private final ChatMarkers markers;
 
     /** A valid example with its location and field usage, which every outcome includes. */
-    private record Row(RawLine line, Example example, List<FieldUse> uses) {
+    private record Row(RawLine line, Example example, List<FieldUse> uses, String chatMarker) {
         RowOutcome skipped(RowOutcome.SkipReason cause, int length) {
             return new RowOutcome.Skipped(line.number(), example.format(), cause, length, uses);
         }
@@ -62,7 +64,8 @@ final class ExampleEncoder {
                     questionHash(example.conversation()),
                     length,
                     notes,
-                    uses);
+                    uses,
+                    chatMarker);
         }
     }
 
@@ -78,6 +81,9 @@ final class ExampleEncoder {
         this.overlengthPolicy = request.examples().tooLong();
         this.needsAnswer =
                 kind == RunKind.GRPO && request.objective().grpo().command().isEmpty();
+        this.markers = request.examples().specialInText().equals("token")
+                ? ChatMarkers.COMMON
+                : new ChatMarkers(tokenizer.specialTokens().byText().keySet());
     }
 
     RowOutcome outcome(RawLine line) {
@@ -107,7 +113,8 @@ final class ExampleEncoder {
         Function<BiPredicate<Use, String>, Row> row = isRendered -> new Row(
                 line,
                 example,
-                value.uses((use, text) -> use == Use.LOSS ? lossScope != LossScope.ALL : isRendered.test(use, text)));
+                value.uses((use, text) -> use == Use.LOSS ? lossScope != LossScope.ALL : isRendered.test(use, text)),
+                markers.firstIn(example));
         if (example.undesirable()) {
             return row.apply((use, text) -> true).skipped(RowOutcome.SkipReason.UNDESIRABLE, 0);
         }
@@ -348,11 +355,12 @@ final class ExampleEncoder {
                     RecordParser.excerpt(row.line()));
         }
 
-        String json = answers.toStoredForm(fields).toString();
+        String json = answers.toStoredForm(needsAnswer ? fields : prompt.programInput())
+                .toString();
         if (tokens.length > maxTokens) {
             return row.skipped(RowOutcome.SkipReason.LONG_PROMPT, tokens.length);
         }
-        return json.getBytes(StandardCharsets.UTF_8).length > MAX_ROW_BYTES
+        return fields.toString().getBytes(StandardCharsets.UTF_8).length > MAX_ROW_BYTES
                 ? row.skipped(RowOutcome.SkipReason.LONG_ROW, tokens.length)
                 : row.used(List.of(List.of(tokens)), json, tokens.length, List.of());
     }

@@ -27,7 +27,6 @@ import org.steelworks.data.finetune.column.LabelSpellings;
 import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.ExampleReader;
 import org.steelworks.data.finetune.row.FieldMap;
-import org.steelworks.data.finetune.row.FieldUse;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.data.read.input.RowFile;
 import org.steelworks.data.read.record.JsonRow;
@@ -87,9 +86,11 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
      * Writes {@link #TRAIN} and {@link #HELD_OUT} into a folder.
      *
      * @param validation the user's held-out files, with the same columns; empty to hold out some of the examples
+     * @param reward tells which fields of a prompt the reward reads
      * @throws IllegalArgumentException if a model cannot learn from the examples
      */
-    public static ExampleSplit write(DataLayout layout, List<Path> validation, RunKind kind, Path folder)
+    public static ExampleSplit write(
+            DataLayout layout, List<Path> validation, RunKind kind, AnswerKeyRule reward, Path folder)
             throws IOException {
         if (kind != RunKind.GRPO && layout.missingLabels().isPresent()) {
             throw new IllegalArgumentException(
@@ -104,8 +105,8 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                 StandardOpenOption.WRITE,
                 StandardOpenOption.DELETE_ON_CLOSE)) {
             LabelSpellings spellings = new LabelSpellings();
-            RowCollector collector =
-                    new RowCollector(layout.spec(), kind, file, layout.hasClasses() ? spellings::add : answer -> {});
+            RowCollector collector = new RowCollector(
+                    layout.spec(), kind, reward, file, layout.hasClasses() ? spellings::add : answer -> {});
             collector.read(ExampleFiles.train(layout.spec()));
             collector.requireValidRows(
                     "rows are not valid examples: fix them, or name the columns with --prompt and --answer.");
@@ -169,17 +170,21 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
         private final ExampleTally tally = new ExampleTally();
         private final Map<Long, HoldOutRule.Row> rows = new LinkedHashMap<>();
 
+        /** The hashes of the prompts together with the fields that their reward reads. */
+        private final Set<Long> rewardVariants = new HashSet<>();
+
         /** Up to two distinct answers, enough to detect that all examples have the same answer. */
         private final Set<String> answers = new HashSet<>();
 
         private long duplicates;
         private String firstInvalid = "";
 
-        RowCollector(ExamplesSpec spec, RunKind kind, FileChannel spool, Consumer<String> onAnswer) {
+        RowCollector(
+                ExamplesSpec spec, RunKind kind, AnswerKeyRule reward, FileChannel spool, Consumer<String> onAnswer) {
             this.onAnswer = onAnswer;
             this.spec = spec;
             this.kind = kind;
-            this.reader = new RowReader(spec, kind, AnswerKeyRule.NONE);
+            this.reader = new RowReader(spec, kind, reward);
             this.spool = spool;
         }
 
@@ -196,16 +201,8 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
 
         private void read(RowFile file, RawLine line) throws IOException {
             List<Example> usable = new ArrayList<>();
-            RowOutcome outcome = reader.read(line, (example, row) -> {
-                List<FieldUse> uses = row.uses((use, text) -> true);
-                if (example.undesirable()) {
-                    return new RowOutcome.Skipped(
-                            line.number(), example.format(), RowOutcome.SkipReason.UNDESIRABLE, 0, uses);
-                }
-                usable.add(example);
-                return new RowOutcome.Used(line.number(), example.format(), List.of(), null, 0, 0, List.of(), uses);
-            });
-            tally.add(file.path().getFileName().toString(), file.path(), outcome);
+            RowOutcome outcome = reader.readUsable(line, usable::add);
+            tally.add(file.path().getFileName().toString(), file, outcome);
             if (outcome instanceof RowOutcome.Invalid row && firstInvalid.isEmpty()) {
                 firstInvalid = InputReport.escapeControlCharacters(InvalidRowsFile.describe(file, row));
             }
@@ -222,10 +219,16 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                     ? pair.rejected().withInlineReasoning().text()
                     : "";
             // Unlike QuestionHash, this hash is case-sensitive.
-            byte[] content = (String.join("\0", prompt, question.answer(), rejected) + toolsAndReasoning(example))
-                    .getBytes(StandardCharsets.UTF_8);
-            long contentHash = UUID.nameUUIDFromBytes(content).getLeastSignificantBits();
-            if (rows.containsKey(contentHash)) {
+            String content = String.join("\0", prompt, question.answer(), rejected) + toolsAndReasoning(example);
+            long contentHash = hash(content);
+            boolean isNew = !rows.containsKey(contentHash);
+            if (example instanceof Example.Prompt task) {
+                long variant = hash(content + "\0" + rewardInputs(task));
+                // The hash decides the order, so reward columns enter it only where they tell rows apart.
+                contentHash = isNew ? contentHash : variant;
+                isNew = rewardVariants.add(variant);
+            }
+            if (!isNew) {
                 duplicates++;
                 return;
             }
@@ -253,6 +256,21 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             }
         }
 
+        private static long hash(String content) {
+            return UUID.nameUUIDFromBytes(content.getBytes(StandardCharsets.UTF_8))
+                    .getLeastSignificantBits();
+        }
+
+        /** Returns the values that the reward reads, independent of the order of the columns. */
+        private String rewardInputs(Example.Prompt task) {
+            JsonNode fields = task.programInput();
+            return reader.referenceAnswerRule().inputFields(fields).stream()
+                    .sorted()
+                    .map(path -> path + "="
+                            + (fields.has(path) ? fields.get(path) : fields.at("/" + path.replace('.', '/'))))
+                    .collect(Collectors.joining("\0"));
+        }
+
         /** Returns the tools and reasoning, which also distinguish rows during deduplication. */
         private static String toolsAndReasoning(Example example) {
             return Objects.toString(example.conversation().tools(), "")
@@ -263,7 +281,8 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
 
         /** Reads the user's held-out files, and adds their lines to the report. */
         HoldOutRule.Splits holdOut(DataLayout validation, List<String> report) throws IOException {
-            RowCollector heldOut = new RowCollector(validation.spec(), kind, spool, onAnswer);
+            RowCollector heldOut =
+                    new RowCollector(validation.spec(), kind, reader.referenceAnswerRule(), spool, onAnswer);
             heldOut.read(ExampleFiles.validation(
                     spec.withSources(List.of(), validation.spec().train())));
             heldOut.requireValidRows("rows of --validation are not valid examples: give them the columns of --data.");
@@ -321,7 +340,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             List<String> lines = new ArrayList<>();
             for (String line :
                     counts.input().withoutUnused(layout.roles()::explainsUnused).lines()) {
-                lines.add(line.replace("data.fields maps a field to a role", "--prompt and --answer name the columns"));
+                lines.add(FieldMap.withOptionNames(line));
             }
             if (duplicates > 0) {
                 lines.add(String.format(Locale.ROOT, "%,d left out: duplicate of another row", duplicates));

@@ -62,7 +62,7 @@ final class ExampleStream {
                         tasks,
                         outcomes -> outcomes.forEach(outcome -> {
                             try {
-                                tally.add(name, path, outcome);
+                                tally.add(name, file, outcome);
                                 consumer.accept(file, outcome);
                                 progress.onRowDone();
                             } catch (IOException e) {

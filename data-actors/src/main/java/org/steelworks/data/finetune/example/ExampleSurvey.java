@@ -85,16 +85,6 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
     }
 
     private static RowOutcome outcome(RowReader reader, RawLine line) {
-        return reader.read(
-                line,
-                (example, row) -> new RowOutcome.Used(
-                        line.number(),
-                        example.format(),
-                        List.of(),
-                        null,
-                        0,
-                        0,
-                        List.of(),
-                        row.uses((use, text) -> true)));
+        return reader.read(line, (example, row) -> RowOutcome.Used.withoutTokens(line.number(), example, row));
     }
 }

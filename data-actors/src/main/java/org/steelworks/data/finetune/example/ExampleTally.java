@@ -1,10 +1,11 @@
 package org.steelworks.data.finetune.example;
 
-import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
+import org.steelworks.data.finetune.row.ChatMarkers;
 import org.steelworks.data.finetune.row.ExampleFormat;
 import org.steelworks.data.finetune.row.InputTally;
+import org.steelworks.data.read.input.RowFile;
 
 /** Counts the outcomes of rows. Not thread-safe. */
 final class ExampleTally {
@@ -14,15 +15,19 @@ final class ExampleTally {
     private final Map<String, Long> notes = new TreeMap<>();
     private final LengthHistogram lengths = new LengthHistogram();
     private final InputTally input = new InputTally();
+    private final ChatMarkers.Tally markers = new ChatMarkers.Tally();
     private long rows;
     private long used;
 
     /** @param sourceName the name of the data source in the recipe, which may be a folder */
-    void add(String sourceName, Path path, RowOutcome outcome) {
+    void add(String sourceName, RowFile file, RowOutcome outcome) {
         rows++;
-        input.countRow(sourceName, path, outcome.fieldUses());
+        input.countRow(sourceName, file.path(), outcome.fieldUses());
         if (outcome instanceof RowOutcome.Used row) {
             used++;
+            if (!row.chatMarker().isEmpty()) {
+                markers.add(row.chatMarker(), file.location(row.line()));
+            }
             format(sourceName, row.format());
             lengths.add(row.length());
             row.notes().forEach(note -> notes.merge(note.description(), 1L, Long::sum));
@@ -55,6 +60,6 @@ final class ExampleTally {
                 invalid,
                 notes,
                 new ExampleCounts.Lengths(lengths.quantile(0.5), lengths.quantile(0.95), lengths.maxLength()),
-                input.report());
+                input.report().withNotes(markers.warning().stream().toList()));
     }
 }

@@ -1,8 +1,11 @@
 package org.steelworks.data.finetune.example;
 
 import java.util.List;
+import org.steelworks.data.finetune.row.ChatMarkers;
+import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.ExampleFormat;
 import org.steelworks.data.finetune.row.FieldUse;
+import org.steelworks.data.finetune.row.RowValue;
 import org.steelworks.text.chat.InvalidConversation;
 
 /** The result of processing one input row. */
@@ -24,6 +27,7 @@ sealed interface RowOutcome {
      * @param questionHash the hash of the first user message, which determines the train/validation split
      * @param length the number of tokens before truncation
      * @param notes the modifications made to the example
+     * @param chatMarker the first chat marker in the example's messages, or empty
      */
     record Used(
             long line,
@@ -33,8 +37,23 @@ sealed interface RowOutcome {
             long questionHash,
             int length,
             List<Note> notes,
-            List<FieldUse> fieldUses)
-            implements RowOutcome {}
+            List<FieldUse> fieldUses,
+            String chatMarker)
+            implements RowOutcome {
+        /** The outcome of an example that is only read, without a tokenizer. */
+        static Used withoutTokens(long line, Example example, RowValue row) {
+            return new Used(
+                    line,
+                    example.format(),
+                    List.of(),
+                    null,
+                    0,
+                    0,
+                    List.of(),
+                    row.uses((use, text) -> true),
+                    ChatMarkers.COMMON.firstIn(example));
+        }
+    }
 
     /**
      * The row is a valid example that this run cannot use.

@@ -1,6 +1,7 @@
 package org.steelworks.data.finetune.example;
 
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.finetune.row.Example;
@@ -20,6 +21,22 @@ record RowReader(ExampleReader reader, AnswerKeyRule referenceAnswerRule) {
         this(
                 new ExampleReader(kind, ExampleFormat.form(spec.format()), new FieldMap(spec.fields())),
                 referenceAnswerRule);
+    }
+
+    /** Reads a row without encoding it. The consumer gets its example, unless that is labelled as undesirable. */
+    RowOutcome readUsable(RawLine line, Consumer<Example> onUsable) {
+        return read(line, (example, row) -> {
+            if (example.undesirable()) {
+                return new RowOutcome.Skipped(
+                        line.number(),
+                        example.format(),
+                        RowOutcome.SkipReason.UNDESIRABLE,
+                        0,
+                        row.uses((use, text) -> true));
+            }
+            onUsable.accept(example);
+            return RowOutcome.Used.withoutTokens(line.number(), example, row);
+        });
     }
 
     /** @param onExample computes the outcome for a valid example and its row */

@@ -153,10 +153,7 @@ final class TemplateEncoder implements ChatEncoder {
     }
 
     private ChatRequest request(ParsedConversation conversation) {
-        ChatRequest request = renderer.adapt(new ChatRequest(
-                (isQwen ? conversation.withInlineReasoning() : conversation).messages(),
-                conversation.tools(),
-                Map.of()));
+        ChatRequest request = renderer.adapt((isQwen ? conversation.withInlineReasoning() : conversation).toRequest());
         if (request.messages().size() >= MessagePart.MAX_MESSAGES) {
             throw new RefusedConversation("it has " + request.messages().size() + " messages, and must have fewer than "
                     + MessagePart.MAX_MESSAGES);

@@ -46,7 +46,13 @@ public sealed interface Example {
      *
      * @param fields all fields of the row, with the prompt's text in {@code prompt} and the reference answer in
      *     {@code answer}
+     * @param programInput the fields for a reward program; see {@link ProgramInput}
      */
-    record Prompt(ParsedConversation conversation, ExampleFormat format, ObjectNode fields, boolean undesirable)
+    record Prompt(
+            ParsedConversation conversation,
+            ExampleFormat format,
+            ObjectNode fields,
+            ObjectNode programInput,
+            boolean undesirable)
             implements Example {}
 }

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.text.chat.ChatMessage;
@@ -225,8 +226,13 @@ public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap
                     "an answer: a text, a message or a conversation");
         }
         List<Turn> prompt = withoutLast(chosenTurns);
-        List<Turn> rejectedTurns = appendAnswer(dialogue, prompt, rejected, true);
+        List<Turn> asked = chosenTurns.subList(0, replyStart(dialogue.turns(), chosenTurns, chosen != null));
+        List<Turn> rejectedTurns = appendAnswer(dialogue, asked, rejected, true);
         if (!messages(prompt).equals(messages(withoutLast(rejectedTurns)))) {
+            if (rejectedTurns.size() > asked.size()
+                    && messages(asked).equals(messages(rejectedTurns.subList(0, asked.size())))) {
+                throw severalMessages(chosenTurns.size() - asked.size(), rejectedTurns.size() - asked.size());
+            }
             throw new InvalidConversation(
                     InvalidConversation.Cause.OTHER_PROMPT,
                     rejected.location(),
@@ -239,6 +245,41 @@ public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap
         withoutLast(rejectedTurns).forEach(turn -> turn.buildAndMarkUsed(Use.PROMPT));
         return new Example.Pair(
                 toConversation(dialogue, prompt, Use.PROMPT), ExampleFormat.PREFERENCE, chosenMessage, rejectedMessage);
+    }
+
+    /**
+     * Returns where the chosen side begins: at the first answer after the row's own prompt. If the row does not separate
+     * its prompt from that side, the prompt ends with the last user message.
+     *
+     * @param given the turns of the row's prompt or message list
+     */
+    private static int replyStart(List<Turn> given, List<Turn> chosenTurns, boolean hasChosenField) {
+        List<Turn> question = endsWithAnswer(given) ? withoutLast(given) : given;
+        int end = -1;
+        if (!question.isEmpty() && isQuestion(last(question).message()) && (hasChosenField || !endsWithAnswer(given))) {
+            end = chosenTurns.indexOf(last(question));
+            end = end >= 0
+                    ? end
+                    : messages(chosenTurns).lastIndexOf(last(question).message());
+        }
+        for (int i = chosenTurns.size() - 1; end < 0 && i >= 0; i--) {
+            end = chosenTurns.get(i).hasRole(Turn.USER) ? i : end;
+        }
+        int start = end < 0 ? chosenTurns.size() - 1 : end + 1;
+        while (!chosenTurns.get(start).hasRole(Turn.ASSISTANT)) {
+            start++;
+        }
+        return start;
+    }
+
+    private static InvalidConversation severalMessages(int chosen, int rejected) {
+        return new InvalidConversation(
+                InvalidConversation.Cause.SEVERAL_MESSAGES,
+                chosen > 1 ? "chosen" : "rejected",
+                "has " + (chosen > 1 ? chosen : rejected)
+                        + " messages after the prompt, and the other side does not share" + " all but the last",
+                "one answer on each side; end both at the first message in which they differ, and put the messages"
+                        + " before it into the prompt");
     }
 
     /**
@@ -256,7 +297,9 @@ public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap
                     "a last message of the assistant");
         }
         List<Turn> all = new ArrayList<>(prompt);
-        if (ConversationBuilder.hasUserTurn(answerTurns) && (isPair || repeatsPrompt(answerTurns, prompt))) {
+        boolean continuesPrompt = answerTurns.get(0).hasRole(Turn.ASSISTANT) && ConversationBuilder.hasUserTurn(prompt);
+        if (ConversationBuilder.hasUserTurn(answerTurns)
+                && ((isPair && !continuesPrompt) || repeatsPrompt(answerTurns, prompt))) {
             Set<ChatMessage> repeated = new HashSet<>(messages(answerTurns));
             prompt.stream()
                     .filter(turn -> repeated.contains(turn.message()))
@@ -308,7 +351,7 @@ public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap
         RowValue referenceAnswer = referenceAnswer(row);
         boolean fallsBackToSftAnswer = referenceAnswer == null && !row.isMapped(FieldRole.ANSWER);
         referenceAnswer = fallsBackToSftAnswer ? row.row().field(Turns.ANSWER_FIELDS) : referenceAnswer;
-        if (referenceAnswer != null && MessageReader.messagesIn(referenceAnswer) != null) {
+        if (referenceAnswer != null && holdsMessages(referenceAnswer)) {
             List<Turn> answer = dialogue.answer(referenceAnswer, true);
             referenceTurn = endsWithAnswer(answer) ? last(answer) : null;
         } else if (referenceAnswer != null && !referenceAnswer.isEmpty()) {
@@ -326,7 +369,26 @@ public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap
             fields.put(ANSWER, referenceTurn.content());
         }
         boolean undesirable = (fallsBackToSftAnswer || row.isMapped(FieldRole.LABEL)) && isUndesirable(row, dialogue);
-        return new Example.Prompt(conversation, ExampleFormat.PROMPT, fields, undesirable);
+        JsonNode answer = exactAnswer(row, referenceAnswer).orElse(fields.get(ANSWER));
+        ObjectNode input = ProgramInput.of(row.row().node(), fields, answer);
+        return new Example.Prompt(conversation, ExampleFormat.PROMPT, fields, input, undesirable);
+    }
+
+    /** Returns a number or an empty list as the row has it. For the built-in rewards, these become text or count as missing. */
+    private static Optional<JsonNode> exactAnswer(RowFields row, RowValue referenceAnswer) {
+        return Stream.of(referenceAnswer(row), row.get(FieldRole.ANSWER, List.of(ANSWER)), referenceAnswer)
+                .filter(value -> value != null && !value.isNull())
+                .findFirst()
+                .map(RowValue::node)
+                .filter(value -> value.isNumber() || (value.isContainerNode() && value.isEmpty()));
+    }
+
+    /** A reference answer such as a chess move may have a key {@code from} or {@code role} without being a message. */
+    private static boolean holdsMessages(RowValue answer) {
+        RowValue messages = MessageReader.messagesIn(answer);
+        return messages != null
+                && MessageReader.isKnownMessage(
+                        messages.node().isArray() ? messages.children().get(0) : messages);
     }
 
     /** Returns the row's explicit reference answer (ground truth) field, or null if it has none. */

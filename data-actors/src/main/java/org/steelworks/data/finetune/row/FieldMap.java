@@ -69,6 +69,13 @@ public final class FieldMap {
         return PLACEHOLDER.matcher(text).find();
     }
 
+    /** Rewrites the advice in a message for a command that has options instead of {@code data.fields}. */
+    public static String withOptionNames(String message) {
+        return message.replaceFirst("; data\\.fields[^;]*$", "; name other fields with --prompt and --answer")
+                .replace("data.fields maps a field to a role", "--prompt and --answer name the columns")
+                .replace(FieldRole.SECTION, "--");
+    }
+
     /** Whether two paths are equal, or one leads into the other. */
     public static boolean overlap(String path, String other) {
         String first = NormalizedKeys.normalize(path).replace('[', '.') + ".";

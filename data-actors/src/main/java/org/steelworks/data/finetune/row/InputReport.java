@@ -8,13 +8,14 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Reports which files a recipe's examples come from, and how each field was used.
  *
  * @param files the first files read, in order
  * @param moreFiles the number of files read but not listed
- * @param notes notes on files, or parts of files, that were skipped
+ * @param notes notes on files, or parts of files, that were skipped, and warnings about rows
  * @param fields the fields of the valid rows
  */
 public record InputReport(List<File> files, long moreFiles, List<String> notes, List<Field> fields) {
@@ -40,6 +41,11 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
         files = List.copyOf(files);
         notes = List.copyOf(notes);
         fields = List.copyOf(fields);
+    }
+
+    public InputReport withNotes(List<String> more) {
+        return new InputReport(
+                files, moreFiles, Stream.concat(notes.stream(), more.stream()).toList(), fields);
     }
 
     /** Leaves out the unused fields that pass a test. */

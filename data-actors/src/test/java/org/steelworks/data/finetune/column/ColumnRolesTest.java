@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.finetune.example.AnswerClasses;
+import org.steelworks.data.finetune.example.AnswerKeyRule;
 import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.data.read.record.DeclaredColumns;
@@ -239,7 +240,7 @@ class ColumnRolesTest {
     void shouldRefuseAColumnOfMissingLabels() throws IOException {
         DataLayout layout = layout("text,label", "@9,");
 
-        assertThatThrownBy(() -> ExampleSplit.write(layout, List.of(), RunKind.SFT, folder))
+        assertThatThrownBy(() -> ExampleSplit.write(layout, List.of(), RunKind.SFT, AnswerKeyRule.NONE, folder))
                 .hasMessageContainingAll("label has no labels", "--text-field");
     }
 
@@ -270,8 +271,8 @@ class ColumnRolesTest {
         write("set/train.csv", "text,label", "@9,<refund/log_in>");
         write("set/validation.csv", "text,label", "@9,<Refund/log_in>");
 
-        ExampleSplit split =
-                ExampleSplit.write(DataLayout.of(List.of(set), Map.of(), false), List.of(set), RunKind.SFT, folder);
+        ExampleSplit split = ExampleSplit.write(
+                DataLayout.of(List.of(set), Map.of(), false), List.of(set), RunKind.SFT, AnswerKeyRule.NONE, folder);
 
         assertThat(List.of(split.train(), split.heldOut())).containsExactly(60, 60);
         assertThat(split.report())

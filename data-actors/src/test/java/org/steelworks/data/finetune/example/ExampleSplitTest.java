@@ -2,11 +2,14 @@ package org.steelworks.data.finetune.example;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -67,7 +70,7 @@ class ExampleSplitTest {
     void shouldKeepVariantsOfAQuestionInOneSplitAndDropDuplicates() throws IOException {
         DataLayout layout = layout("rows.csv", "question,answer", "Is # even?,%\nIs # even?,%\nIS  # EVEN?,maybe");
 
-        ExampleSplit split = ExampleSplit.write(layout, List.of(), RunKind.SFT, folder);
+        ExampleSplit split = ExampleSplit.write(layout, List.of(), RunKind.SFT, AnswerKeyRule.NONE, folder);
 
         assertThat(split.report()).contains("30 left out: duplicate of another row");
         assertThat(digitsPerRow(ExampleSplit.HELD_OUT))
@@ -80,7 +83,7 @@ class ExampleSplitTest {
     void shouldListEveryHeldOutPromptBeforeRepeatingOne() throws IOException {
         DataLayout layout = layout("rows.csv", "question,answer", "Is # even?,%\nIs # even?,maybe\nIs # even?,no");
 
-        ExampleSplit.write(layout, List.of(), RunKind.SFT, folder);
+        ExampleSplit.write(layout, List.of(), RunKind.SFT, AnswerKeyRule.NONE, folder);
 
         assertThat(digitsPerRow(ExampleSplit.HELD_OUT)).hasSize(15);
         assertThat(digitsPerRow(ExampleSplit.HELD_OUT).subList(0, 5)).doesNotHaveDuplicates();
@@ -93,7 +96,8 @@ class ExampleSplitTest {
         String row = "{\"instruction\": \"Is 77 even?\", \"output\": \"no\", \"tools\": [{\"name\": \"%s\"}]}";
         Path few = RowsRequestBuilder.writeFile(folder, "few.jsonl", row.replace("%s", "f1"), row.replace("%s", "f2"));
 
-        ExampleSplit.write(DataLayout.of(List.of(many, few), Map.of(), false), List.of(), RunKind.SFT, folder);
+        ExampleSplit.write(
+                DataLayout.of(List.of(many, few), Map.of(), false), List.of(), RunKind.SFT, AnswerKeyRule.NONE, folder);
 
         assertThat(Stream.concat(
                         digitsPerRow(ExampleSplit.TRAIN).stream(), digitsPerRow(ExampleSplit.HELD_OUT).stream()))
@@ -107,11 +111,42 @@ class ExampleSplitTest {
         DataLayout layout = layout("rows.csv", "text,label", "Item #,%");
         Path own = Files.writeString(folder.resolve("own.csv"), "label,text\nred,Item 77\nblue,ITEM 5\n");
 
-        ExampleSplit split = ExampleSplit.write(layout, List.of(own), RunKind.SFT, folder);
+        ExampleSplit split = ExampleSplit.write(layout, List.of(own), RunKind.SFT, AnswerKeyRule.NONE, folder);
 
         assertThat(digitsPerRow(ExampleSplit.HELD_OUT)).containsExactlyInAnyOrder("77", "5");
         assertThat(digitsPerRow(ExampleSplit.TRAIN)).hasSize(29).doesNotContain("5");
         assertThat(split.report()).anyMatch(line -> line.contains("1 left out of training"));
+    }
+
+    @Test
+    void shouldKeepPromptsThatDifferInAColumnOfTheReward() throws IOException {
+        String rows = "{'prompt': 'Guess #', 'secret': 'a', 'n': 1}\n{'prompt': 'Guess #', 'secret': 'b', 'n': 1}\n"
+                + "{'n': 1, 'secret': 'b', 'prompt': 'Guess #'}";
+        DataLayout layout = new DataLayout(
+                List.of(Files.writeString(
+                        folder.resolve("games.jsonl"),
+                        IntStream.range(0, 30)
+                                .mapToObj(i -> rows.replace("#", "" + i).replace('\'', '"'))
+                                .collect(Collectors.joining("\n")))),
+                DataLayout.Content.QUESTIONS,
+                Map.of());
+        AnswerKeyRule readsNoColumn = new AnswerKeyRule() {
+            @Override
+            public String validationError(JsonNode row) {
+                return "";
+            }
+
+            @Override
+            public List<String> inputFields(JsonNode row) {
+                return List.of();
+            }
+        };
+
+        assertThat(List.of(AnswerKeyRule.NONE, readsNoColumn))
+                .map(reward -> ExampleSplit.write(
+                        layout, List.of(), RunKind.GRPO, reward, Files.createTempDirectory(folder, "split")))
+                .map(split -> split.train() + split.heldOut())
+                .containsExactly(60, 30);
     }
 
     private List<String> digitsPerRow(String file) throws IOException {

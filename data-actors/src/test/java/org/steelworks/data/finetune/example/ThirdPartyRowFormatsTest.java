@@ -36,6 +36,9 @@ class ThirdPartyRowFormatsTest {
     private static final String RENDERED_TOOL_CALL =
             "<tool_call>\n{\"name\":\"bake\",\"arguments\":{\"n\":1}}\n</tool_call>";
 
+    private static final String TOOL_TURNS =
+            "{'role': 'assistant', 'tool_calls': [" + TOOL_CALL_JSON + "]}, {'role': 'tool', 'content': '180'}, ";
+
     private static Tokenizer tokenizer;
 
     @TempDir
@@ -213,6 +216,76 @@ class ThirdPartyRowFormatsTest {
         requests.kind = RunKind.SFT;
         assertThat(read(row)).containsExactly(PROMPT + "[Hot.|]");
         assertThat(unusedFields()).isNotEmpty().allMatch(field -> field.matches("(?is)(rejected|non_preferred).*"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{'prompt': 'Oven?', 'chosen': [" + TOOL_TURNS + HOT_ANSWER + "], 'rejected': 'Cold.'}",
+                "{'prompt': 'Oven?', 'chosen': 'Hot.', 'rejected': [" + TOOL_TURNS + COLD_ANSWER + "]}",
+                "{'chosen': [" + USER_TURN + ", " + TOOL_TURNS + HOT_ANSWER + "], 'rejected': [" + COLD_ANSWER + "]}",
+                "{'messages': [" + USER_TURN + ", " + TOOL_TURNS + HOT_ANSWER + "], 'rejected_response': 'Cold.'}",
+                "{'prompt': 'Hi', 'chosen': [" + COLD_ANSWER + ", " + USER_TURN + ", " + HOT_ANSWER
+                        + "], 'rejected': 'No.'}"
+            })
+    void shouldRefuseAPairWhoseSidesDifferBeforeTheirLastMessage(String row) throws IOException {
+        requests.kind = RunKind.DPO;
+
+        assertThat(read(row)).isEmpty();
+        assertThat(preview.firstInvalidRow()).contains("has 3 messages after the prompt");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{'prompt': 'Oven?', 'chosen': [" + TOOL_TURNS + HOT_ANSWER + "], 'rejected': [" + TOOL_TURNS
+                        + COLD_ANSWER + "]}",
+                "{'chosen': [" + USER_TURN + ", " + TOOL_TURNS + HOT_ANSWER + "], 'rejected': [" + USER_TURN + ", "
+                        + TOOL_TURNS + COLD_ANSWER + "]}",
+                "{'messages': [" + USER_TURN + ", " + TOOL_TURNS + HOT_ANSWER
+                        + "], 'chosen': 'Hot.', 'rejected': 'Cold.'}"
+            })
+    void shouldReadAToolCallThatBothSidesShareAsThePrompt(String row) throws IOException {
+        requests.kind = RunKind.DPO;
+        requests.maxLength = 256;
+        String prompt = PROMPT + RENDERED_TOOL_CALL + "|<tool>180|<assistant>";
+
+        assertThat(read(row)).containsExactly(prompt + "[Hot.|]", prompt + "[Cold.|]");
+    }
+
+    @Test
+    void shouldWarnAboutRowsThatAlreadyHaveChatMarkers() throws IOException {
+        requests.kind = RunKind.DPO;
+        String plain = "{'prompt': 'Oven?', 'chosen': '<think>Hm.</think>Hot.', 'rejected': '<s>Cold.</s>'}";
+
+        read(plain);
+        assertThat(counts.input().lines()).noneMatch(line -> line.contains("chat markers"));
+        read(plain, plain.replace("Cold.", "Cold.<|im_end|>"), plain.replace("Oven?", "[INST] Oven?"));
+        assertThat(counts.input().lines())
+                .anyMatch(line -> line.startsWith("warning: 2 rows already have chat markers, such as <|im_end|> in ")
+                        && line.contains("line 2"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            textBlock =
+                    """
+            {'prompt': 'Q', 'answer': 1.5e10} | {'prompt':'Q','answer':1.5E10}
+            {'prompt': 'Q', 'answer': [], 'solution': 'x'} | {'prompt':'Q','answer':[],'solution':'x'}
+            {'prompt': 'Q', 'answer': {'from': 'e2', 'to': 'e4'}} | {'prompt':'Q','answer':{'from':'e2','to':'e4'}}
+            {'prompt': 'Q', 'ground_truth': [1, 2]} | {'prompt':'Q','ground_truth':[1,2],'answer':[1,2]}
+            {'prompt': 'Q', 'answer': 1, 'completion': 'x', 'cut_off': 5} | {'prompt':'Q','answer':1,'row_completion':'x','row_cut_off':5}
+            {'prompt': [{'role': 'user', 'content': 'Q'}]} | {'prompt':'Q','answer':null,'row_prompt':[{'role':'user','content':'Q'}]}
+            """)
+    void shouldKeepEveryValueOfARowForARewardProgram(String row, String input) throws IOException {
+        requests.kind = RunKind.GRPO;
+        requests.rewardCommand = List.of("reward.py");
+
+        read(row);
+
+        assertThat(encodedSamples.get(0).fields()).isEqualTo(input.replace('\'', '"'));
     }
 
     @ParameterizedTest

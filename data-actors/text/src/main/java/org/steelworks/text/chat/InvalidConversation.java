@@ -13,7 +13,8 @@ public final class InvalidConversation extends RuntimeException {
         NOT_TEXT("not a text"),
         EMPTY("empty message"),
         TWO_ANSWERS("two answers in a row"),
-        OTHER_PROMPT("chosen and rejected have different prompts");
+        OTHER_PROMPT("chosen and rejected have different prompts"),
+        SEVERAL_MESSAGES("chosen and rejected differ in more than their last message");
 
         private final String description;
 

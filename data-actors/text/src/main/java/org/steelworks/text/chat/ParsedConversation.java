@@ -2,6 +2,7 @@ package org.steelworks.text.chat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
+import java.util.Map;
 
 /**
  * A conversation parsed from a data set record.
@@ -29,6 +30,11 @@ public record ParsedConversation(List<ChatMessage> messages, JsonNode tools, For
     public ParsedConversation withInlineReasoning() {
         return withMessages(
                 messages.stream().map(ChatMessage::withInlineReasoning).toList());
+    }
+
+    /** Returns the input of a chat template. */
+    public ChatRequest toRequest() {
+        return new ChatRequest(messages, tools, Map.of());
     }
 
     /** Returns a copy with other messages. */

@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
@@ -65,6 +66,12 @@ public final class SpecialTokenMatcher {
     /** Whether the text contains any of the token strings. */
     public boolean occurIn(String text) {
         return tokenPattern.matcher(text).find();
+    }
+
+    /** The first token string in the text. */
+    public Optional<String> firstIn(String text) {
+        Matcher token = tokenPattern.matcher(text);
+        return token.find() ? Optional.of(token.group()) : Optional.empty();
     }
 
     /**

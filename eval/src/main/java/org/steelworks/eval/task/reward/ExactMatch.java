@@ -36,6 +36,11 @@ public record ExactMatch() implements ExampleReward {
     }
 
     @Override
+    public double score(ObjectNode row, Response response) {
+        return score(row, response.answer());
+    }
+
+    /** Scores an answer without its reasoning. */
     public double score(ObjectNode row, String answer) {
         JsonNode reference = row.path("answer");
         if (!reference.isContainerNode()) {

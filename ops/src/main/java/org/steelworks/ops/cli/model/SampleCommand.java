@@ -1,23 +1,15 @@
 package org.steelworks.ops.cli.model;
 
-import static org.steelworks.core.json.Mappers.JSON;
-
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.concurrent.Callable;
-import org.steelworks.checkpoint.store.AtomicPublish;
-import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.hub.DataPart;
-import org.steelworks.core.reward.RewardFunction.Verdict;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.eval.inference.LanguageModel;
@@ -29,6 +21,7 @@ import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.run.finetune.RejectionSampler;
 import org.steelworks.ops.run.finetune.SamplePrompts;
+import org.steelworks.ops.run.finetune.SampledAnswers;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -50,8 +43,6 @@ import picocli.CommandLine.Spec;
                     + " for an sft recipe. After an interruption, run the same command to resume."
         })
 public final class SampleCommand implements Callable<Integer> {
-    private static final String CORRECT_FILE = "right.jsonl";
-
     @Spec
     private CommandSpec spec;
 
@@ -70,9 +61,12 @@ public final class SampleCommand implements Callable<Integer> {
             required = true,
             paramLabel = "F",
             converter = DataArguments.PathOrHub.class,
-            description =
-                    "JSONL file with the fields prompt and answer." + " Also takes hf://datasets/owner/name/FILE.")
+            description = "File of prompts, in any format that a grpo recipe reads."
+                    + " Also takes hf://datasets/owner/name/FILE.")
     private Path prompts;
+
+    @Mixin
+    private ColumnOptions columns;
 
     @Option(names = "--out", required = true, paramLabel = "DIR", description = "Output folder.")
     private Path out;
@@ -113,7 +107,10 @@ public final class SampleCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         prompts = DataArguments.local(spec, prompts, DataPart.of(DataPart.Kind.TRAIN), null);
         if (Files.isDirectory(prompts)) {
-            throw new IOException("--prompts names a folder or a whole data set: name one JSONL file in it");
+            throw new IOException("--prompts names a folder or a whole data set: name one file in it");
+        }
+        if (!Files.isRegularFile(prompts)) {
+            prompts = copyOfPipe(prompts);
         }
         if (completions < 1 || maxNewTokens < 1) {
             throw new CommandFailure(CommandFailure.USAGE, "--completions and --max-new-tokens must be at least 1");
@@ -137,7 +134,11 @@ public final class SampleCommand implements Callable<Integer> {
                 rewardCommand,
                 false,
                 false);
-        List<String> rows = SamplePrompts.read(prompts, rewardSpec);
+        SamplePrompts read = SampledAnswers.isOfEarlierRelease(out)
+                ? SamplePrompts.readAsEarlierRelease(prompts, rewardSpec)
+                : SamplePrompts.read(prompts, columns.byRole(), rewardSpec);
+        read.report().forEach(spec.commandLine().getErr()::println);
+        List<SamplePrompts.Row> rows = read.rows();
         Sampling samplingSettings = sampling.of(model.path(), base.folder());
         ModelChoice choice = new ModelChoice(model.path(), tokenizer, base.folder(), Thinking.AUTO);
         new SampleSettings(choice, prompts, completions, maxNewTokens, reward, rewardCommand, samplingSettings)
@@ -155,6 +156,16 @@ public final class SampleCommand implements Callable<Integer> {
         return 0;
     }
 
+    /** A pipe can be read only once, and its format is detected before its rows are read. */
+    private static Path copyOfPipe(Path pipe) throws IOException {
+        try (InputStream in = Files.newInputStream(pipe)) {
+            Path copy = Files.createTempFile("prompts", ".jsonl");
+            copy.toFile().deleteOnExit();
+            Files.write(copy, in.readAllBytes());
+            return copy;
+        }
+    }
+
     private Path tokenizerFolder() throws IOException {
         if (tokenizer != null) {
             return tokenizer;
@@ -167,7 +178,7 @@ public final class SampleCommand implements Callable<Integer> {
     private void printProgress(long done, int total, ObjectNode line) {
         long correct = 0;
         for (JsonNode answer : line.path("answers")) {
-            correct += isCorrect(answer) ? 1 : 0;
+            correct += SampledAnswers.isCorrect(answer) ? 1 : 0;
         }
         spec.commandLine()
                 .getErr()
@@ -175,34 +186,17 @@ public final class SampleCommand implements Callable<Integer> {
                         Locale.ROOT, "  prompt %d/%d  %d of %d right", done, total, correct, completions));
     }
 
-    private static boolean isCorrect(JsonNode answer) {
-        return answer.path("verdict").asText().equals(Verdict.RIGHT.key());
-    }
-
-    /** Writes the correct answers as conversations, without duplicates for a prompt. */
     private void writeCorrectAnswers() throws IOException {
-        StringBuilder kept = new StringBuilder();
-        int conversations = 0;
-        for (String text : Files.readAllLines(out.resolve(RejectionSampler.ANSWERS))) {
-            JsonNode line = JSON.readTree(text);
-            Set<String> seen = new HashSet<>();
-            for (JsonNode answer : line.path("answers")) {
-                if (isCorrect(answer) && seen.add(answer.path("completion").asText())) {
-                    ObjectNode example = JsonNodeFactory.instance.objectNode();
-                    example.putArray("messages")
-                            .add(message("user", line.path("prompt").asText()))
-                            .add(message("assistant", answer.path("completion").asText()));
-                    kept.append(example).append('\n');
-                    conversations++;
-                }
-            }
+        SampledAnswers.Counts counts = SampledAnswers.writeCorrect(out);
+        if (counts.cutOff() > 0) {
+            spec.commandLine()
+                    .getErr()
+                    .println("warning: " + counts.cutOff() + " of " + counts.answers() + " answers were cut off, and "
+                            + SampledAnswers.CORRECT + " leaves out the " + counts.correctCutOff()
+                            + " right ones among them. Raise --max-new-tokens, with another --out");
         }
-        new AtomicPublish(new DirectoryStore(out))
-                .file("", CORRECT_FILE, kept.toString().getBytes(StandardCharsets.UTF_8));
-        spec.commandLine().getOut().println(conversations + " right answers in " + out.resolve(CORRECT_FILE));
-    }
-
-    private static ObjectNode message(String role, String content) {
-        return JsonNodeFactory.instance.objectNode().put("role", role).put("content", content);
+        spec.commandLine()
+                .getOut()
+                .println(counts.examples() + " right answers in " + out.resolve(SampledAnswers.CORRECT));
     }
 }

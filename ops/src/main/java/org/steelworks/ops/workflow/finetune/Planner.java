@@ -38,6 +38,7 @@ import org.steelworks.gpu.plan.OverheadPlan;
 import org.steelworks.ops.platform.machine.MachineFacts;
 import org.steelworks.ops.run.export.ModelExporter;
 import org.steelworks.ops.run.files.StartingModel;
+import org.steelworks.ops.run.finetune.ReferenceAnswerCheck;
 import org.steelworks.ops.run.finetune.UntrainedEos;
 import org.steelworks.ops.workflow.train.LocalDevices;
 
@@ -279,7 +280,12 @@ final class Planner {
     }
 
     private ExampleSplit splitExamples(DataLayout layout) throws IOException {
-        ExampleSplit split = ExampleSplit.write(layout, validation(), kind, folder.split());
+        ExampleSplit split = ExampleSplit.write(
+                layout,
+                validation(),
+                kind,
+                ReferenceAnswerCheck.named(String.join(" ", request.reward())),
+                folder.split());
         split.report().forEach(log);
         log.accept(String.format(
                 Locale.ROOT,

@@ -8,12 +8,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.serve.ScriptedModel;
 import org.steelworks.ops.testkit.TinyModel;
 
 class ReasoningCommandsTest {
@@ -59,6 +61,40 @@ class ReasoningCommandsTest {
                         .path("reward")
                         .asInt())
                 .isOne();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, true", "true, false"})
+    void shouldScoreOnlyTheFinalAnswerWithABuiltInReward(boolean templateOpensTag, boolean specialTags)
+            throws IOException {
+        String template = "{% for m in messages %}{{ m.content }}<|im_end|>{% endfor %}"
+                + "{% if add_generation_prompt %}assistant:" + (templateOpensTag ? "<think>" : "") + "{% endif %}";
+        Path model = ScriptedModel.write(
+                folder.resolve("model"),
+                template,
+                specialTags ? Set.of("<think>", "</think>") : Set.of(),
+                List.of("<think>", "#### 7?", "</think>", "#### 5"));
+        Path data = Files.writeString(folder.resolve("rows.csv"), "question,answer\nDraft?,7\nFinal?,5\n");
+
+        assertThat(eval(model, "examples", data, "--reward", "gsm8k"))
+                .extracting(line -> line.path("reward").asInt())
+                .containsExactly(0, 1);
+        CliRun sampled = CliRun.of(
+                "sample",
+                "--model",
+                model,
+                "--prompts",
+                data,
+                "--out",
+                folder.resolve("out"),
+                "--greedy",
+                "--max-new-tokens",
+                9);
+        assertThat(sampled.exitCode()).as(sampled.err()).isZero();
+        assertThat(folder.resolve("out/right.jsonl"))
+                .content()
+                .hasLineCount(1)
+                .contains("Final?", "\"content\":\"<think>", "#### 7?</think>#### 5");
     }
 
     @Test

@@ -116,14 +116,17 @@ class RewardSystemTest {
                 .isPositive();
     }
 
+    /** {@code RewardProgramTest} has the other ways in which a program fails. */
     @Test
-    void aFailingRewardFailsTheRunWithItsErrorOutput() throws IOException {
-        Files.writeString(folder.resolve("reward.sh"), "echo no such column >&2; exit 3");
+    void aSecondAnswerForTheLastRowFailsTheRunWithTheStepBeforeSaved() throws IOException {
+        Files.writeString(folder.resolve("reward.sh"), "while read -r line; do echo 1; done; echo why >&2; echo 42");
+        Path run = folder.resolve("run");
 
-        CliRun train = CliRun.of(
-                "train", recipe("{command: [sh, reward.sh]}"), "--dir", folder.resolve("run"), "--workers", 1);
+        CliRun train = CliRun.of("train", recipe("{command: [sh, reward.sh]}"), "--dir", run, "--workers", 1);
 
         assertThat(train.exitCode()).isNotZero();
-        assertThat(train.err()).contains("failed 3 times").contains("no such column");
+        assertThat(train.err()).contains("'1', and then '42'", "its last output: why");
+        assertThat(run.resolve("metrics.jsonl")).content().hasLineCount(STEPS - 1);
+        assertThat(run.resolve("checkpoints")).isDirectoryContaining("regex:.*/step-0*" + (STEPS - 1));
     }
 }

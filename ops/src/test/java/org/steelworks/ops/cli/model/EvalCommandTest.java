@@ -142,6 +142,8 @@ class EvalCommandTest {
         assertThat(eval("examples", "--reward", program.toString()).err())
                 .contains("which is not a number")
                 .doesNotContain("RewardFailed");
+        Files.writeString(program, "#!/bin/sh\nwhile read -r line; do echo 1; done; echo 2\n");
+        assertThat(eval("examples", "--reward", program.toString()).err()).contains("'2' at the end of its input");
         assertThat(eval("examples", "--reward", "exakt").err()).contains("there is no reward 'exakt'");
     }
 }

@@ -2,16 +2,26 @@ package org.steelworks.ops.cli.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.eval.result.ResultFiles;
 import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.serve.ScriptedModel;
 import org.steelworks.ops.testkit.TinyModel;
 
 class SampleCommandTest {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String TEMPLATE = "{% if tools %}{{ tools | tojson }}{% endif %}"
+            + "{% for m in messages %}{{ m.role }}:{{ m.content }}<|im_end|>{% endfor %}"
+            + "{% if add_generation_prompt %}assistant:{% endif %}";
+
     @TempDir
     private Path folder;
 
@@ -49,9 +59,87 @@ class SampleCommandTest {
         assertThat(sample(2).err()).contains("prompts.jsonl, line 2: the record has no conversation");
     }
 
+    private void writeInputs(String reward, String... rows) throws IOException {
+        ScriptedModel.write(folder.resolve("model"), TEMPLATE, Set.of(), List.of("Fine", "!!"));
+        Files.writeString(
+                folder.resolve("prompts.jsonl"), String.join("\n", rows).replace('\'', '"'));
+        Files.writeString(folder.resolve("reward.sh"), reward);
+    }
+
+    @Test
+    void shouldLeaveOutCorrectAnswersThatWereCutOff() throws IOException {
+        writeInputs("while read -r l; do echo 1; done", "{'prompt': 'a'}");
+
+        assertThat(sample(1).err()).contains("2 of 2 answers were cut off", "the 2 right ones");
+        assertThat(folder.resolve("out/answers.jsonl")).content().contains("\"reward\":1.0,\"cut_off\":true");
+        assertThat(folder.resolve("out/right.jsonl")).isEmptyFile();
+    }
+
+    @Test
+    void shouldFailIfTheProgramAnswersAgainAtItsEnd() throws IOException {
+        writeInputs("while read -r l; do echo 1; done; echo 7", "{'prompt': 'a'}");
+
+        CliRun failed = sample(6);
+
+        assertThat(failed.exitCode()).isEqualTo(1);
+        assertThat(failed.err()).contains("'7' at the end of its input");
+    }
+
+    @Test
+    void shouldUseThePromptOfGrpoAndEvaluation() throws IOException {
+        writeInputs(
+                "while read -r l; do echo 1; done",
+                "{'system': 'S', 'history': [['H', 'I']], 'prompt': 'Q', 'answer': 'ok', 'tools': [{'name': 'f'}]}");
+        Path recipe = Files.writeString(
+                folder.resolve("grpo.yaml"),
+                "{kind: grpo, model: {init: model}, data: {train: [{path: prompts.jsonl}]}, train: {steps: 1, global_batch: 1, micro_batch: 1},"
+                        + " grpo: {prompt_tokens: 200, new_tokens: 6, reward: {command: [sh, reward.sh]}}}");
+        CliRun shown = CliRun.of("data", "show", recipe, "--json");
+        assertThat(shown.exitCode()).as(shown.err()).isZero();
+        JsonNode grpoIds = JSON.readTree(shown.out()).path("ids");
+
+        assertThat(sample(6).err()).contains("system as system prompt");
+        assertThat(folder.resolve("out/right.jsonl"))
+                .hasContent(("{'messages':[{'role':'system','content':'S'},{'role':'user','content':'H'},"
+                                + "{'role':'assistant','content':'I'},{'role':'user','content':'Q'},"
+                                + "{'role':'assistant','content':'Fine!!'}],'tools':[{'name':'f'}]}")
+                        .replace('\'', '"'));
+        Path scores = folder.resolve("scores");
+        CliRun eval = CliRun.of(
+                "eval",
+                "--model",
+                folder.resolve("model"),
+                "--tasks",
+                "examples",
+                "--data",
+                folder.resolve("prompts.jsonl"),
+                "--out",
+                scores);
+        assertThat(eval.exitCode()).as(eval.err()).isZero();
+        assertThat(ResultFiles.newest(scores).read().findPath("first_prompt_ids"))
+                .isEqualTo(grpoIds);
+    }
+
+    @Test
+    void shouldCompleteTheAnswersOfAnEarlierReleaseInItsOwnWay() throws IOException {
+        writeInputs(
+                "while read -r l; do case $l in *cut_off*) echo 0;; *) echo 1;; esac; done",
+                "{'system': 'S', 'prompt': 'a'}",
+                "{'system': 'S', 'prompt': 'b'}");
+        assertThat(sample(1).exitCode()).isZero();
+        String answer = "{\"completion\":\"Fine\",\"verdict\":\"right\",\"reward\":1.0}";
+        String line = "{\"row\":%d,\"prompt\":\"%s\",\"answers\":[" + answer + "," + answer + "]}\n";
+        Path answers = Files.writeString(folder.resolve("out/answers.jsonl"), line.formatted(0, "a"));
+
+        assertThat(sample(1).err()).contains("an earlier release began this folder");
+
+        assertThat(answers).hasContent(line.formatted(0, "a") + line.formatted(1, "b"));
+        assertThat(folder.resolve("out/right.jsonl")).content().hasLineCount(2).doesNotContain("system");
+    }
+
     @Test
     void shouldKeepCorrectAnswersAndResume() throws IOException {
-        TinyModel.write(folder.resolve("model"));
+        ScriptedModel.write(folder.resolve("model"), TEMPLATE, Set.of(), List.of("Fine", "!!"));
         Files.write(
                 folder.resolve("prompts.jsonl"),
                 List.of("{\"prompt\": \"a\", \"answer\": 1}", "{\"prompt\": \"b\", \"answer\": 0}"));

@@ -16,11 +16,14 @@ import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.reward.ScoringProgram;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.eval.task.answer.ExtractedAnswer;
+import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.eval.task.reward.AnswerKey;
 import org.steelworks.eval.task.reward.RewardRule;
 import org.steelworks.text.chat.ChatTemplate;
+import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -75,16 +78,39 @@ public final class CompletionScorer implements RewardFunction {
         return completions.stream()
                 .map(completion -> {
                     heartbeat.run();
-                    String text = tokenizer().decode(completion.ids(), true);
+                    String text = row.hasCurrentScoring()
+                            ? TextGenerator.text(tokenizer(), completion.ids())
+                            : tokenizer().decode(completion.ids(), true);
                     return program == null
-                            ? scoreWithRule(
-                                    row,
-                                    completion,
-                                    text,
-                                    includesPrompt ? decodeFullSequence(prompt, completion) : text)
+                            ? scoreWithRule(row, completion, text, ruleInput(row, prompt, completion, text))
                             : scoreWithProgram(row, promptText, completion, text, heartbeat);
                 })
                 .toList();
+    }
+
+    @Override
+    public void finish(Runnable heartbeat) {
+        if (program != null) {
+            program.finish(heartbeat);
+        }
+    }
+
+    /** Whether a prompt ends inside a reasoning block. */
+    boolean opensReasoning(int[] prompt) {
+        return Reasoning.endsWithOpenTag(tokenizer().decode(prompt, false));
+    }
+
+    /** Returns the answer after the reasoning, with the prompt before it if the rule sees all. */
+    private String ruleInput(RewardRow row, int[] prompt, Answer completion, String text) {
+        String answer = row.hasCurrentScoring()
+                ? FinalAnswer.of(FinalAnswer.withOpeningTag(text, opensReasoning(prompt)))
+                : text;
+        if (!includesPrompt) {
+            return answer;
+        }
+        return answer.equals(text)
+                ? decodeFullSequence(prompt, completion)
+                : tokenizer().decode(prompt, false) + answer;
     }
 
     /** Decodes prompt and completion with their special tokens, which is the input of Steel-LLM's reward rules. */
@@ -116,7 +142,7 @@ public final class CompletionScorer implements RewardFunction {
 
     private ScoredAnswer scoreWithProgram(
             RewardRow row, String promptText, Answer completion, String text, Runnable heartbeat) {
-        double reward = program.reward(row.line(promptText, text), heartbeat);
+        double reward = program.reward(row.line(promptText, text, !completion.hasStopToken()), heartbeat);
         Verdict fallbackVerdict = completion.hasStopToken() ? Verdict.WRONG : Verdict.CUT_OFF;
         return new ScoredAnswer(text, reward, reward > 0 ? Verdict.RIGHT : fallbackVerdict);
     }

@@ -35,10 +35,10 @@ public final class EvalRewards {
         }
 
         @Override
-        public double score(ObjectNode row, String answer) {
-            AnswerKey key = new RewardRow(row).referenceAnswer().orElseThrow();
+        public double score(ObjectNode row, Response response) {
+            AnswerKey key = RewardRow.current(row).referenceAnswer().orElseThrow();
             AnswerKey canonical = new AnswerKey(rule.canonical(key).orElse(key.answer()), key.options());
-            return rule.extract(answer, key)
+            return rule.extract(response.answer(), key)
                             .filter(found -> rule.isRight(found, key) || rule.isRight(found, canonical))
                             .isPresent()
                     ? 1
@@ -53,9 +53,20 @@ public final class EvalRewards {
         }
 
         @Override
-        public double score(ObjectNode row, String answer) {
-            RewardRow fields = new RewardRow(row);
-            return program.reward(fields.line(fields.prompt().orElse(""), answer), () -> {});
+        public boolean isProgram() {
+            return true;
+        }
+
+        @Override
+        public double score(ObjectNode row, Response response) {
+            RewardRow fields = RewardRow.current(row);
+            return program.reward(
+                    fields.line(fields.prompt().orElse(""), response.text(), response.isCutOff()), () -> {});
+        }
+
+        @Override
+        public void finish() {
+            program.finish(() -> {});
         }
 
         @Override

@@ -12,24 +12,40 @@ import org.steelworks.eval.task.reward.RewardRule;
  * Checks that a run's reward rule can parse each prompt's reference answer. Otherwise that prompt would never earn a
  * reward.
  */
-record ReferenceAnswerCheck(String name, RewardRule rule) implements AnswerKeyRule {
+public record ReferenceAnswerCheck(String name, RewardRule rule) implements AnswerKeyRule {
+    private static final AnswerKeyRule FOR_PROGRAMS = new AnswerKeyRule() {
+        @Override
+        public String validationError(JsonNode row) {
+            return "";
+        }
+
+        @Override
+        public ObjectNode toStoredForm(ObjectNode row) {
+            return RewardRow.current(row).fields();
+        }
+    };
+
+    /** Returns the check for a built-in reward's name, or for a reward program if there is no such reward. */
+    public static AnswerKeyRule named(String reward) {
+        return ObjectiveSpec.Grpo.REWARDS.contains(reward)
+                ? new ReferenceAnswerCheck(reward, RewardRule.named(reward))
+                : FOR_PROGRAMS;
+    }
+
     /** Returns the check for a run's reward. Rows for a user's reward program are not checked. */
     static AnswerKeyRule of(ObjectiveSpec objective) {
         return objective.method() instanceof ObjectiveSpec.Grpo grpo ? of(grpo) : AnswerKeyRule.NONE;
     }
 
-    /** @param grpo null for other kinds of run */
     static AnswerKeyRule of(ObjectiveSpec.Grpo grpo) {
-        return grpo == null || !grpo.command().isEmpty()
-                ? AnswerKeyRule.NONE
-                : new ReferenceAnswerCheck(grpo.reward(), RewardRule.named(grpo.reward()));
+        return grpo.command().isEmpty() ? named(grpo.reward()) : FOR_PROGRAMS;
     }
 
     @Override
     public String validationError(JsonNode row) {
         Optional<String> error = row.path("answer").isContainerNode()
                 ? Optional.of("it is a list or an object, and not one value")
-                : new RewardRow((ObjectNode) row)
+                : RewardRow.current((ObjectNode) row)
                         .referenceAnswer()
                         .map(rule::validate)
                         .orElseGet(() -> Optional.of("it has no field 'answer', which answers are compared with"));
@@ -45,10 +61,9 @@ record ReferenceAnswerCheck(String name, RewardRule rule) implements AnswerKeyRu
 
     @Override
     public ObjectNode toStoredForm(ObjectNode row) {
-        return new RewardRow(row)
-                .referenceAnswer()
-                .flatMap(rule::canonical)
-                .map(answer -> row.deepCopy().put(RewardRow.CANONICAL, answer))
-                .orElse(row);
+        RewardRow stored = RewardRow.current(row);
+        stored.referenceAnswer().flatMap(rule::canonical).ifPresent(answer -> stored.fields()
+                .put(RewardRow.CANONICAL, answer));
+        return stored.fields();
     }
 }

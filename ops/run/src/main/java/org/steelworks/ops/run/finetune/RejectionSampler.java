@@ -1,7 +1,5 @@
 package org.steelworks.ops.run.finetune;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,13 +13,15 @@ import org.steelworks.checkpoint.ledger.JsonLinesFile;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.eval.inference.ChatPrompt;
 import org.steelworks.eval.inference.GenerationQueue;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
-import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.template.value.RefusedConversation;
 
 /**
  * Samples several completions per prompt and scores them, so that another model can train on the correct ones
@@ -29,9 +29,6 @@ import org.steelworks.text.chat.ChatMessage;
  * the last line and produces the same completions.
  */
 public final class RejectionSampler {
-    /** The output file, with one line per prompt. */
-    public static final String ANSWERS = "answers.jsonl";
-
     /** The generation and reward settings. Each completion's seed derives from the one in {@code sampling}. */
     public record Settings(int completions, int maxNewTokens, Sampling sampling, ObjectiveSpec.Grpo reward) {}
 
@@ -49,11 +46,7 @@ public final class RejectionSampler {
 
     /** A prompt that has not been written yet, with its finished completions by index. */
     private record Pending(
-            int rowIndex,
-            String row,
-            String promptText,
-            int[] prompt,
-            SortedMap<Integer, RewardFunction.Answer> answers) {}
+            int rowIndex, SamplePrompts.Row row, int[] prompt, SortedMap<Integer, RewardFunction.Answer> answers) {}
 
     private final LanguageModel model;
     private final Settings settings;
@@ -66,25 +59,22 @@ public final class RejectionSampler {
         this.settings = settings;
     }
 
-    /**
-     * Generates completions for the prompts that are not in the output file yet.
-     *
-     * @param rows JSON objects with {@code prompt} and {@code answer}
-     */
-    public void write(List<String> rows, Path out, Listener listener) throws IOException {
+    /** Generates completions for the prompts that are not in {@link SampledAnswers#ALL} yet. */
+    public void write(List<SamplePrompts.Row> rows, Path out, Listener listener) throws IOException {
+        ChatPrompt chat = model.chat();
+        // A row that the template refuses must not surface after hours of generation.
+        for (SamplePrompts.Row row : rows) {
+            render(chat, row);
+        }
         TextGenerator generator = new TextGenerator(model);
         Set<Integer> stopTokenIds = generator.chatStopIds();
         Deque<Pending> pending = new ArrayDeque<>();
-        try (JsonLinesFile file = JsonLinesFile.open(new DirectoryStore(out), "", ANSWERS);
+        try (JsonLinesFile file = JsonLinesFile.open(new DirectoryStore(out), "", SampledAnswers.ALL);
                 CompletionScorer scorer = new CompletionScorer(settings.reward(), tokenizer);
                 GenerationQueue queue = model.newQueue(settings.completions(), Thread.currentThread()::isInterrupted)) {
             for (int rowIndex = Math.toIntExact(file.lines()); rowIndex < rows.size(); rowIndex++) {
-                String row = rows.get(rowIndex);
-                String promptText = RewardRow.of(row)
-                        .prompt()
-                        .orElseThrow(() -> new IllegalArgumentException("a row has no text 'prompt': " + row));
-                int[] prompt = generator.prompt(List.of(new ChatMessage("user", promptText)));
-                Pending next = new Pending(rowIndex, row, promptText, prompt, new TreeMap<>());
+                int[] prompt = render(chat, rows.get(rowIndex));
+                Pending next = new Pending(rowIndex, rows.get(rowIndex), prompt, new TreeMap<>());
                 pending.add(next);
                 for (int i = 0; i < settings.completions(); i++) {
                     int completionIndex = i;
@@ -103,6 +93,18 @@ public final class RejectionSampler {
             }
             queue.finish();
             file.sync();
+            scorer.finish(() -> {});
+        }
+    }
+
+    private static int[] render(ChatPrompt chat, SamplePrompts.Row row) throws IOException {
+        try {
+            return chat.ids(row.conversation().toRequest());
+        } catch (RefusedConversation e) {
+            throw new IOException(
+                    InputReport.escapeControlCharacters(
+                            row.location() + ": " + e.getMessage() + "; fix or remove the row"),
+                    e);
         }
     }
 
@@ -117,21 +119,14 @@ public final class RejectionSampler {
         while (!pending.isEmpty() && pending.peek().answers.size() == settings.completions()) {
             Pending first = pending.remove();
             List<RewardFunction.Answer> answers = List.copyOf(first.answers.values());
-            ObjectNode line =
-                    line(first.rowIndex, first.promptText, scorer.score(first.prompt, first.row, answers, () -> {}));
+            ObjectNode line = SampledAnswers.line(
+                    first.rowIndex,
+                    first.row,
+                    scorer.opensReasoning(first.prompt),
+                    answers,
+                    scorer.score(first.prompt, first.row.rewardInputs(), answers, () -> {}));
             file.append(line);
             listener.onPromptDone(first.rowIndex + 1L, line);
         }
-    }
-
-    private static ObjectNode line(long rowIndex, String prompt, List<RewardFunction.ScoredAnswer> scored) {
-        ObjectNode line = JsonNodeFactory.instance.objectNode();
-        line.put("row", rowIndex).put("prompt", prompt);
-        ArrayNode answers = line.putArray("answers");
-        scored.forEach(result -> answers.addObject()
-                .put("completion", result.text())
-                .put("verdict", result.verdict().key())
-                .put("reward", result.reward()));
-        return line;
     }
 }

@@ -10,7 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.steelworks.data.finetune.row.ProgramInput;
 import org.steelworks.eval.task.answer.ChoiceItem;
+import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.eval.task.reward.AnswerKey;
 
 /** Reads the fields that rewards need from a prompt's row: {@code answer}, or the columns of Steel-LLM's datasets. */
@@ -26,6 +28,27 @@ record RewardRow(ObjectNode fields) {
      * existing runs without it keep their rewards.
      */
     static final String CANONICAL = "steelworks_canonical_answer";
+
+    /**
+     * The field that selects the current scoring. The rows of earlier releases lack it, and keep their rewards: a rule
+     * also sees the reasoning, and a program gets no {@code cut_off}, and null for a list or object in {@code answer}.
+     */
+    private static final String SCORING = "steelworks_scoring";
+
+    private static final int SCORING_VERSION = 2;
+
+    /** Returns a copy of a row that was just read, with the current scoring. */
+    static RewardRow current(ObjectNode fields) {
+        return new RewardRow(fields.deepCopy().put(SCORING, SCORING_VERSION));
+    }
+
+    static ObjectNode withEarlierScoring(ObjectNode fields) {
+        return fields.deepCopy().without(SCORING);
+    }
+
+    boolean hasCurrentScoring() {
+        return fields.has(SCORING);
+    }
 
     /** @throws IllegalArgumentException if the text is not a JSON object */
     static RewardRow of(String json) {
@@ -53,7 +76,8 @@ record RewardRow(ObjectNode fields) {
     /** The reference answer and its options, or empty if the row has no answer. */
     Optional<AnswerKey> referenceAnswer() {
         JsonNode answer = answer();
-        return answer.isNull() ? Optional.empty() : Optional.of(new AnswerKey(answer.asText(), options()));
+        String text = hasCurrentScoring() ? FinalAnswer.of(answer.asText()) : answer.asText();
+        return answer.isNull() ? Optional.empty() : Optional.of(new AnswerKey(text, options()));
     }
 
     /** Returns the canonical form of the reference answer, or empty if the row stores none. */
@@ -97,9 +121,15 @@ record RewardRow(ObjectNode fields) {
     }
 
     /** Builds a reward program's input line: all fields of the row, plus the prompt, completion and answer. */
-    String line(String prompt, String completion) {
+    String line(String prompt, String completion, boolean isCutOff) {
         ObjectNode line = fields.deepCopy();
-        line.put("prompt", prompt).put("completion", completion).set("answer", answer());
+        line.put(ProgramInput.PROMPT, prompt).put(ProgramInput.COMPLETION, completion);
+        if (hasCurrentScoring()) {
+            line.set(ProgramInput.ANSWER, fields.get(ProgramInput.ANSWER));
+            line.put(ProgramInput.CUT_OFF, isCutOff).remove(SCORING);
+        } else {
+            line.set(ProgramInput.ANSWER, answer());
+        }
         try {
             return JSON.writeValueAsString(line);
         } catch (JsonProcessingException e) {

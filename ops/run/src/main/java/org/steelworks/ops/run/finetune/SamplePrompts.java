@@ -2,62 +2,88 @@ package org.steelworks.ops.run.finetune;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.finetune.example.AnswerKeyRule;
+import org.steelworks.data.finetune.example.DataLayout;
+import org.steelworks.data.finetune.example.ExampleScan;
 import org.steelworks.data.finetune.row.Example;
-import org.steelworks.data.finetune.row.ExampleReader;
-import org.steelworks.data.finetune.row.FieldMap;
-import org.steelworks.data.finetune.row.RowValue;
-import org.steelworks.text.chat.InvalidConversation;
+import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.text.chat.ParsedConversation;
 
-/** Reads prompts for rejection sampling, using the same field names and validation as GRPO. */
-public final class SamplePrompts {
-    /** The sampler sends a single user message. */
-    private static final ExampleReader READER = new ExampleReader(
-            RunKind.GRPO, null, new FieldMap(Map.of(FieldRole.SYSTEM, "", FieldRole.HISTORY, "", FieldRole.TOOLS, "")));
+/**
+ * The prompts of rejection sampling, read as a GRPO recipe reads them.
+ *
+ * @param report which fields were used, and which rows were left out
+ */
+public record SamplePrompts(List<Row> rows, List<String> report) {
+    /** The roles that earlier releases did not read. */
+    private static final Map<FieldRole, String> EARLIER_FIELDS =
+            Map.of(FieldRole.SYSTEM, "", FieldRole.HISTORY, "", FieldRole.TOOLS, "");
 
-    private SamplePrompts() {}
+    /** @param rewardInputs the row as JSON, in the form that a GRPO run stores */
+    public record Row(String location, ParsedConversation conversation, String rewardInputs) {}
 
     /**
-     * Returns the rows in the format of {@link RejectionSampler}.
-     *
-     * @throws IOException if a row has no prompt, or an answer that the reward cannot parse; the message gives the line
+     * @param columns the columns that the user named
+     * @throws IOException if the reward cannot read an answer, or too many rows are invalid; the message gives the row
      */
-    public static List<String> read(Path file, ObjectiveSpec.Grpo reward) throws IOException {
-        AnswerKeyRule keyRule = ReferenceAnswerCheck.of(reward);
-        List<String> lines = Files.readAllLines(file);
-        List<String> rows = new ArrayList<>();
-        for (int i = 0; i < lines.size(); i++) {
-            String line = lines.get(i).replaceFirst("^\uFEFF", "");
-            try {
-                if (!line.isBlank()) {
-                    rows.add(row(line, keyRule));
-                }
-            } catch (InvalidConversation | IllegalArgumentException e) {
-                throw new IOException(file + ", line " + (i + 1) + ": " + e.getMessage(), e);
+    public static SamplePrompts read(Path file, Map<FieldRole, String> columns, ObjectiveSpec.Grpo reward)
+            throws IOException {
+        AnswerKeyRule rule = ReferenceAnswerCheck.of(reward);
+        ExampleScan.Prompts scan = ExampleScan.prompts(spec(file, columns), rule);
+        List<Row> rows = new ArrayList<>();
+        for (ExampleScan.LocatedPrompt row : scan.prompts()) {
+            Example.Prompt prompt = row.prompt();
+            if (!prompt.undesirable()) {
+                rows.add(row(
+                        row, rule.toStoredForm(reward.command().isEmpty() ? prompt.fields() : prompt.programInput())));
             }
         }
-        return rows;
+        List<String> report = new ArrayList<>(scan.report());
+        if (rows.size() < scan.prompts().size()) {
+            report.add((scan.prompts().size() - rows.size()) + " left out: labelled as undesirable");
+        }
+        if (!rows.isEmpty() && !columns.containsKey(FieldRole.PROMPT)) {
+            otherReading(file, columns).ifPresent(report::add);
+        }
+        return new SamplePrompts(rows, report);
     }
 
-    private static String row(String line, AnswerKeyRule keyRule) {
-        ObjectNode fields = RewardRow.of(line).fields();
-        Example.Prompt prompt = (Example.Prompt) READER.read(RowValue.of(fields));
-        if (prompt.conversation().messages().size() > 1) {
-            throw new IllegalArgumentException(
-                    "the prompt has several messages, and sample sends only one; write it as one text");
-        }
-        String problem = keyRule.validationError(prompt.fields());
-        if (!problem.isEmpty()) {
-            throw new IllegalArgumentException(problem);
-        }
-        return keyRule.toStoredForm(prompt.fields()).toString();
+    /** Reads the prompts with the roles and the scoring of earlier releases, to complete the answers that one began. */
+    public static SamplePrompts readAsEarlierRelease(Path file, ObjectiveSpec.Grpo reward) throws IOException {
+        AnswerKeyRule rule = ReferenceAnswerCheck.of(reward);
+        return new SamplePrompts(
+                ExampleScan.prompts(spec(file, EARLIER_FIELDS), rule).prompts().stream()
+                        .map(row -> row(
+                                row,
+                                RewardRow.withEarlierScoring(
+                                        rule.toStoredForm(row.prompt().fields()))))
+                        .toList(),
+                List.of(
+                        "warning: an earlier release began this folder, so system, history and tools columns are ignored,"
+                                + " reasoning is scored, and truncated answers are kept. Choose another --out to avoid that"));
+    }
+
+    private static Row row(ExampleScan.LocatedPrompt row, ObjectNode rewardInputs) {
+        return new Row(row.location(), row.prompt().conversation(), rewardInputs.toString());
+    }
+
+    private static ExamplesSpec spec(Path file, Map<FieldRole, String> columns) {
+        return new DataLayout(List.of(file), DataLayout.Content.QUESTIONS, columns).spec();
+    }
+
+    /** Warns if the commands that detect columns would build another prompt, for example with a passage. */
+    private static Optional<String> otherReading(Path file, Map<FieldRole, String> columns) throws IOException {
+        return Optional.ofNullable(
+                        DataLayout.of(List.of(file), columns, true).fields().get(FieldRole.PROMPT))
+                .map(prompt -> InputReport.escapeControlCharacters("warning: steel finetune and steel eval read the"
+                        + " prompt as \"" + prompt + "\". Give that as --prompt to measure their prompts"));
     }
 }

@@ -99,6 +99,49 @@ class CompletionScorerTest {
                 .hasContent("{\"prompt\":\"1 + 1\",\"answer\":\"2\",\"level\":3,\"completion\":\"zwei \\u2260 3\"}\n");
     }
 
+    /** The last column is the reward of a row that an earlier release stored. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+            gsm8k     | q        | 7 | <think>#### 7?</think>#### 5 | 0 | 1
+            gsm8k     | q        | 7 | <think>#### 5?</think>#### 7 | 1 | 0
+            gsm8k     | q        | 7 | <think>#### 7                | 0 | 1
+            gsm8k     | q<think> | 7 | #### 7                       | 0 | 1
+            gsm8k     | q<think> | 7 | #### 5?</think>#### 7        | 1 | 0
+            gsm8k     | q        | <think>#### 5?</think>#### 7 | #### 7 | 1 | 0
+            choice_en | q        | B | <think>The answer is A.</think>The answer is B. | 1 | 0
+            """)
+    void shouldScoreTheAnswerAfterTheReasoning(
+            String rule, String prompt, String reference, String completion, double reward, double earlierReward)
+            throws IOException {
+        ObjectiveSpec.Grpo settings = settings(rule, List.of(), false);
+        ObjectNode row = JsonNodeFactory.instance.objectNode().put("answer", reference);
+        String stored = ReferenceAnswerCheck.of(settings).toStoredForm(row).toString();
+
+        assertThat(score(settings, prompt, stored, completion, true).reward()).isEqualTo(reward);
+        assertThat(score(settings, prompt, row.toString(), completion, true).reward())
+                .isEqualTo(earlierReward);
+    }
+
+    @Test
+    void shouldSendAListAndTheTruncationOnlyForNewRows() throws IOException {
+        Path received = dir.resolve("received");
+        ObjectiveSpec.Grpo settings =
+                settings("", List.of("sh", "-c", "read -r line; echo \"$line\" >> " + received + "; echo 1"), false);
+        ObjectNode row = JsonNodeFactory.instance.objectNode().put("prompt", "q");
+        row.putArray("answer").add("a").add(2);
+
+        score(settings, "q", ReferenceAnswerCheck.of(settings).toStoredForm(row).toString(), "a", false);
+        score(settings, "q", row.toString(), "a", false);
+
+        assertThat(Files.readAllLines(received))
+                .containsExactly(
+                        "{\"prompt\":\"q\",\"answer\":[\"a\",2],\"completion\":\"a\",\"cut_off\":true}",
+                        "{\"prompt\":\"q\",\"answer\":null,\"completion\":\"a\"}");
+    }
+
     @Test
     void shouldFailIfTheReferenceAnswerIsMissing() {
         assertThatThrownBy(() -> score(settings("gsm8k", List.of(), false), "q", "{}", "#### 7", true))
