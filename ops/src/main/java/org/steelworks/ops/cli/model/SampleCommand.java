@@ -141,7 +141,15 @@ public final class SampleCommand implements Callable<Integer> {
         List<SamplePrompts.Row> rows = read.rows();
         Sampling samplingSettings = sampling.of(model.path(), base.folder());
         ModelChoice choice = new ModelChoice(model.path(), tokenizer, base.folder(), Thinking.AUTO);
-        new SampleSettings(choice, prompts, completions, maxNewTokens, reward, rewardCommand, samplingSettings)
+        new SampleSettings(
+                        choice,
+                        prompts,
+                        columns.byRole(),
+                        completions,
+                        maxNewTokens,
+                        reward,
+                        rewardCommand,
+                        samplingSettings)
                 .recordOrCheck(out)
                 .forEach(warning -> spec.commandLine().getErr().println("warning: " + warning));
         try (LanguageModel languageModel = LanguageModel.load(choice, device.modelDeviceOnAllCores())) {

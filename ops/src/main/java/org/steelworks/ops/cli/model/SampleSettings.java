@@ -9,14 +9,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.io.CommandWords;
+import org.steelworks.core.spec.FieldRole;
 import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.run.finetune.RejectionSampler;
+import org.steelworks.ops.run.finetune.SampledAnswers;
 import org.steelworks.ops.run.identity.ContentDigests;
 import org.steelworks.ops.run.identity.InputRule;
 import org.steelworks.ops.run.identity.InputRule.Finding;
@@ -32,6 +35,7 @@ import org.steelworks.ops.run.identity.InputRule.Version;
 record SampleSettings(
         ModelChoice model,
         Path prompts,
+        Map<FieldRole, String> columns,
         int completions,
         int maxNewTokens,
         String reward,
@@ -59,7 +63,7 @@ record SampleSettings(
         ObjectNode settings = toJson(digests);
         Path file = out.resolve(FILE);
         List<String> warnings = new ArrayList<>();
-        if (Files.exists(file) && out.resolve(RejectionSampler.ANSWERS).toFile().length() > 0) {
+        if (Files.exists(file) && out.resolve(SampledAnswers.ALL).toFile().length() > 0) {
             JsonNode saved = JSON.readTree(Files.readAllBytes(file));
             if (!options(saved).equals(options(settings))) {
                 throw refusal(out, "that were generated with " + options(saved) + ", not with " + options(settings));
@@ -98,6 +102,7 @@ record SampleSettings(
         settings.put("completions", completions).put("max_new_tokens", maxNewTokens);
         settings.put(REWARD, rewardCommand.isEmpty() ? reward : String.join(" ", rewardCommand));
         settings.put("sampling", sampling.toString());
+        columns.forEach((role, column) -> settings.put(role.name().toLowerCase(Locale.ROOT) + "_column", column));
         settings.put(PROMPT_BYTES, Files.size(prompts));
         ObjectNode known = settings.putObject(DIGESTS);
         digests.model(location(model.path()), model.base()).ifPresent(digest -> known.put(MODEL, digest));

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.eval.result.ResultFiles;
@@ -73,6 +74,23 @@ class SampleCommandTest {
         assertThat(sample(1).err()).contains("2 of 2 answers were cut off", "the 2 right ones");
         assertThat(folder.resolve("out/answers.jsonl")).content().contains("\"reward\":1.0,\"cut_off\":true");
         assertThat(folder.resolve("out/right.jsonl")).isEmptyFile();
+    }
+
+    @Test
+    void shouldReadNamedColumnsAndNotResumeWithOthers() throws IOException {
+        writeInputs("", "{'de': 'eins', 'fr': 'un', 'n': 1}");
+        Function<String, CliRun> sample = column -> CliRun.of(
+                "sample",
+                folder.resolve("model"),
+                "--prompts",
+                folder.resolve("prompts.jsonl"),
+                "--out",
+                folder.resolve("out"),
+                "--answer=n",
+                "--prompt=" + column);
+
+        assertThat(sample.apply("de").err()).contains("de as prompt", "not used: fr");
+        assertThat(sample.apply("fr").err()).contains("use the same options to resume");
     }
 
     @Test
