@@ -42,6 +42,11 @@ def add_into(self, destination: Tensor, source: Tensor) -> Tensor:
     return destination.add_(source)
 
 
+# Multiplies in place by a tensor with one number.
+def scale_in_place(self, x: Tensor, factor: Tensor) -> Tensor:
+    return x.mul_(float(factor))
+
+
 # Copies elementwise. Conversion to a narrower dtype rounds to nearest, ties to even.
 def copy_into(self, destination: Tensor, x: Tensor) -> Tensor:
     return destination.copy_(x)

@@ -1,16 +1,18 @@
 package org.steelworks.core.generation;
 
 import java.util.Arrays;
+import java.util.Locale;
 import java.util.Map;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
- * The numerics version, which fixes the order of a run's floating-point operations. All versions are mathematically
- * equivalent but round differently. The version is therefore part of the fingerprint, and a run changes it only in a
- * new chapter. Callers use the feature methods and never compare versions. See docs/internals/compatibility.md.
+ * The numerics version, which fixes a run's floating-point operations and their order. Versions round differently, and
+ * V6 also changes GRPO's loss. The version is therefore part of the fingerprint, and a run changes it only in a new
+ * chapter. Callers use the feature methods and never compare versions. See docs/internals/compatibility.md.
  */
 public enum Arithmetic {
     /** The prompt is recomputed for each completion. This is the default for fingerprints that record no version. */
@@ -26,16 +28,25 @@ public enum Arithmetic {
     /** SFT computes the common prefix of a micro-batch's examples once, and no padding. */
     V4,
     /** The update is exactly specified. A GPU run does not depend on its hosts, and may use the fused kernels. */
-    V5;
+    V5,
+    /** GRPO's loss uses the policy and the reference at the sampling temperature. */
+    V6,
+    /** The loss of V6 with the update and the kernels of V4, for {@code train.kernels: libtorch}. */
+    V6_LIBTORCH;
 
     /** The version used for inference, and by default for new runs. */
-    public static final Arithmetic NEWEST = V5;
+    public static final Arithmetic NEWEST = V6;
+
+    /** The newest version of the releases whose jobs record none. */
+    public static final Arithmetic OF_EARLIER_JOBS = V5;
 
     static final String FINGERPRINT_KEY = "arithmetic";
 
-    /** Returns the version with which a new run starts. */
-    public static Arithmetic ofNewRun(TrainSpec train) {
-        return train.kernels() == TrainSpec.Kernels.LIBTORCH ? V4 : NEWEST;
+    /** Returns the version with which a new run starts in a release whose newest version is this one. */
+    public Arithmetic forNewRun(RunSpec.Training run) {
+        Arithmetic withLibtorch = tempersLogProbs() ? V6_LIBTORCH : V4;
+        return (run.train().kernels() == TrainSpec.Kernels.LIBTORCH ? withLibtorch : this)
+                .forRun(run.model().spec(), run.objective());
     }
 
     /**
@@ -93,7 +104,7 @@ public enum Arithmetic {
 
     /** Whether a GPU run follows {@code train.kernels}, and records its kernels in the fingerprint. */
     public boolean choosesKernels() {
-        return isAtLeast(V5);
+        return updatesExactly();
     }
 
     /**
@@ -101,7 +112,12 @@ public enum Arithmetic {
      * the host.
      */
     public boolean updatesExactly() {
-        return isAtLeast(V5);
+        return isAtLeast(V5) && this != V6_LIBTORCH;
+    }
+
+    /** Whether GRPO divides the logits of its loss by the sampling temperature. */
+    public boolean tempersLogProbs() {
+        return isAtLeast(V6);
     }
 
     /**
@@ -115,7 +131,8 @@ public enum Arithmetic {
 
     /**
      * Returns the oldest version that gives bit-identical results to this one for the given run. Fingerprints record
-     * that version, so a new version does not change the fingerprints of unaffected runs.
+     * that version, so a new version does not change the fingerprints of unaffected runs. GRPO at temperature 1 keeps
+     * V6, because a fork inherits the version and may change the temperature.
      *
      * @param objective null for pretraining
      */
@@ -129,6 +146,9 @@ public enum Arithmetic {
                         : V2.forRun(model, objective);
             case V4 -> objective != null && objective.kind() == RunKind.SFT ? V4 : V3.forRun(model, objective);
             case V5 -> V5;
+            case V6 -> objective != null && objective.kind() == RunKind.GRPO ? V6 : V5;
+            case V6_LIBTORCH ->
+                objective != null && objective.kind() == RunKind.GRPO ? V6_LIBTORCH : V4.forRun(model, objective);
         };
     }
 
@@ -154,6 +174,6 @@ public enum Arithmetic {
     }
 
     String number() {
-        return name().substring(1);
+        return name().substring(1).toLowerCase(Locale.ROOT);
     }
 }

@@ -97,7 +97,8 @@ final class ActiveRuns {
                                 confined,
                                 job.inputs(),
                                 job.owner(),
-                                repair)));
+                                repair,
+                                job.arithmetic())));
         // Download hub models before reading the recipe. After a failover, this node may not even have a model's
         // configuration.
         List<HubReference> models = recipes.hubNames(job.recipe(), RECIPE_FILE, Path.of(job.dir()));

@@ -4,6 +4,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.schedule.Demand;
@@ -22,6 +23,7 @@ import org.steelworks.core.spec.RunKind;
  * @param inputs the inputs that the job may use, or null for no restriction
  * @param group null if the job belongs to none
  * @param hasAutoKeys see {@link JobEvent.Submitted}. A revised recipe counts as one of this release
+ * @param arithmetic see {@link JobEvent.Submitted}. A revised recipe counts as one of this release
  * @param place see {@link Demand#place}
  * @param overtaken see {@link Demand.Run#overtaken}
  */
@@ -50,6 +52,7 @@ record Job(
         String group,
         boolean ownsFolder,
         boolean hasAutoKeys,
+        Arithmetic arithmetic,
         boolean exempt,
         long place,
         Set<JobId> overtaken,
@@ -99,6 +102,7 @@ record Job(
                 event.group(),
                 event.ownsFolder(),
                 event.hasAutoKeys(),
+                event.arithmetic(),
                 false,
                 Demand.NO_PLACE,
                 Set.of(),
@@ -164,6 +168,7 @@ record Job(
         return copyWith(job -> {
             job.recipe = event.recipe();
             job.hasAutoKeys = true;
+            job.arithmetic = Arithmetic.NEWEST;
             job.dir = event.dir();
             job.minWorkers = event.minWorkers();
             job.maxWorkers = event.maxWorkers();
@@ -242,6 +247,7 @@ record Job(
                 group,
                 ownsFolder && job.dir.equals(dir),
                 job.hasAutoKeys,
+                job.arithmetic,
                 job.exempt,
                 job.place,
                 job.overtaken,
@@ -264,6 +270,7 @@ record Job(
         long changedMs = changedMs();
         boolean newChapter = newChapter();
         boolean hasAutoKeys = hasAutoKeys();
+        Arithmetic arithmetic = arithmetic();
         boolean exempt = exempt();
         long place = place();
         Set<JobId> overtaken = overtaken();

@@ -4,6 +4,7 @@ import java.util.List;
 import org.steelworks.core.device.DeviceEvent;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.Trust;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.reason.Reason;
 
 /**
@@ -38,6 +39,7 @@ public sealed interface JobEvent {
      * @param group absent if the job belongs to none
      * @param ownsFolder whether the folder held no files other than those of earlier jobs. False if absent
      * @param hasAutoKeys whether the accepting release left keys to the run. False if absent; see {@code AutoKeys}
+     * @param arithmetic the accepting release's newest version, with which the job's run starts
      */
     record Submitted(
             long fence,
@@ -57,8 +59,13 @@ public sealed interface JobEvent {
             JobInputs inputs,
             String group,
             boolean ownsFolder,
-            boolean hasAutoKeys)
+            boolean hasAutoKeys,
+            Arithmetic arithmetic)
             implements JobEvent {
+        public Submitted {
+            arithmetic = arithmetic == null ? Arithmetic.OF_EARLIER_JOBS : arithmetic;
+        }
+
         Submitted owningFolder() {
             return new Submitted(
                     fence,
@@ -78,7 +85,8 @@ public sealed interface JobEvent {
                     inputs,
                     group,
                     true,
-                    hasAutoKeys);
+                    hasAutoKeys,
+                    arithmetic);
         }
     }
 

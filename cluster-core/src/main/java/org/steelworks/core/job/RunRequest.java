@@ -2,6 +2,7 @@ package org.steelworks.core.job;
 
 import java.nio.file.Path;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.Recipe;
 
@@ -21,6 +22,7 @@ import org.steelworks.core.recipe.Recipe;
  * @param inputs the inputs that the job may use, or null for no restriction
  * @param owner the token that submitted the job, or null for a local command
  * @param repair whether the job had succeeded, and was resumed to compute its doubtful steps again
+ * @param arithmetic see {@link JobEvent.Submitted}. A run that has begun keeps its own version
  */
 public record RunRequest(
         JobId job,
@@ -35,7 +37,8 @@ public record RunRequest(
         boolean confined,
         JobInputs inputs,
         JobOwner owner,
-        boolean repair) {
+        boolean repair,
+        Arithmetic arithmetic) {
     /** Creates a request with no restriction on inputs. */
     public RunRequest(
             JobId job,
@@ -48,7 +51,21 @@ public record RunRequest(
             ActorRef<JobScheduler.Command> scheduler,
             boolean newChapter,
             boolean confined) {
-        this(job, recipe, dir, resume, workers, fence, replyTo, scheduler, newChapter, confined, null, null, false);
+        this(
+                job,
+                recipe,
+                dir,
+                resume,
+                workers,
+                fence,
+                replyTo,
+                scheduler,
+                newChapter,
+                confined,
+                null,
+                null,
+                false,
+                Arithmetic.NEWEST);
     }
 
     public RunRequest withReplyTo(ActorRef<RunUpdate> newReplyTo) {
@@ -65,6 +82,7 @@ public record RunRequest(
                 confined,
                 inputs,
                 owner,
-                repair);
+                repair,
+                arithmetic);
     }
 }

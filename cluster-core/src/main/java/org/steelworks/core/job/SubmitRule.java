@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
 import org.steelworks.core.digest.Sha256;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.recipe.Recipe;
@@ -164,7 +165,18 @@ final class SubmitRule {
                 submit.inputs(),
                 submit.group(),
                 false,
-                true));
+                true,
+                arithmetic(table, dir.normalize())));
+    }
+
+    /** A stage runs in a subfolder of its pipeline, and takes the version with which the pipeline was accepted. */
+    private static Arithmetic arithmetic(JobTable table, Path dir) {
+        Job outer = dir.getParent() == null
+                ? null
+                : table.findUnfinishedByFolder(dir.getParent().toString());
+        return outer != null && RunKind.ofJob(outer.kind()) == RunKind.PIPELINE
+                ? outer.arithmetic()
+                : Arithmetic.NEWEST;
     }
 
     /** Returns the minimum number of workers for a recipe, or for its most demanding stage. */

@@ -2,11 +2,16 @@ package org.steelworks.core.generation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.FeedForwardSpec;
@@ -15,6 +20,7 @@ import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.testkit.TestModels;
 
 class ArithmeticTest {
@@ -64,6 +70,37 @@ class ArithmeticTest {
 
         assertThat(version).isEqualTo(expected);
         assertThat(version.inRequestedChapter().sharesExamplePrefixes()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "V6, grpo, auto, V6",
+        "V6, grpo, libtorch, V6_LIBTORCH",
+        "V6, dpo, auto, V5",
+        "V6, dpo, libtorch, V2",
+        "V6, sft, libtorch, V4",
+        "V5, grpo, auto, V5",
+        "V5, grpo, libtorch, V2"
+    })
+    void shouldChangeOnlyTheNewGrpoRunsOfThisRelease(
+            Arithmetic newest, String kind, String kernels, Arithmetic expected, @TempDir Path folder)
+            throws IOException {
+        Files.writeString(Files.createDirectory(folder.resolve("model")).resolve("config.json"), "{}");
+        Files.writeString(folder.resolve("rows.jsonl"), "{}");
+        String recipe = "kind: %s\nmodel: {init: ./model}\ndata: {train: [{path: rows.jsonl}]}\n".formatted(kind)
+                + "train: {global_batch: 1, micro_batch: 1, kernels: %s}\n".formatted(kernels)
+                + (kind.equals("grpo") ? "grpo: {prompt_tokens: 8, new_tokens: 8}" : "");
+        RunSpec.Training run = new RecipeReader(path -> dense("llama"))
+                .read(recipe, "r.yaml", folder, Overrides.none())
+                .training();
+
+        Arithmetic version = newest.forNewRun(run);
+
+        assertThat(version).isEqualTo(expected);
+        assertThat(version.updatesExactly()).isEqualTo(kernels.equals("auto"));
+        assertThat(version.choosesKernels()).isEqualTo(kernels.equals("auto"));
+        assertThat(Arithmetic.of(new Fingerprint(Map.of()).with(version))).isEqualTo(version);
+        assertThat(version.inRequestedChapter()).isEqualTo(version);
     }
 
     private static ModelSpec dense(String family) {

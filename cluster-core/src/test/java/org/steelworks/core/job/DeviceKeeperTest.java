@@ -27,6 +27,7 @@ import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.device.Dispute;
 import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.device.Finding;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.recipe.RecipeReader;
@@ -85,7 +86,8 @@ class DeviceKeeperTest {
                         null,
                         null,
                         false,
-                        true));
+                        true,
+                        Arithmetic.NEWEST));
                 runs.launch(table, table.find(new JobId(kind)), false, 0, 0);
             }
             return Behaviors.ignore();

@@ -30,7 +30,8 @@ class EarlierJobTest {
 
     private static void assertEarlierChoices(Recipe recipe) {
         assertThat(recipe.resolvedYaml()).contains("validation_rule: first", "kernels: libtorch");
-        assertThat(Arithmetic.ofNewRun(recipe.training().train())).isEqualTo(Arithmetic.V4);
+        assertThat(Arithmetic.OF_EARLIER_JOBS.forNewRun(recipe.training()).updatesExactly())
+                .isFalse();
     }
 
     @Test

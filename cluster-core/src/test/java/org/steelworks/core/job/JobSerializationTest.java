@@ -22,6 +22,7 @@ import org.steelworks.core.device.Dispute;
 import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.device.Finding;
 import org.steelworks.core.device.Trust;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -62,7 +63,8 @@ class JobSerializationTest {
                         new JobInputs(List.of("/a"), List.of("/b"), List.of("c/d"), List.of(List.of("e", "f"))),
                         null,
                         false,
-                        true),
+                        true,
+                        Arithmetic.NEWEST),
                 new JobEvent.Launched(1, 2, "j", 1, 2),
                 new JobEvent.StartsCounted(1, 2, "j", 3),
                 new JobEvent.Running(1, 2, "j", 3, 4, 5),

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -39,8 +40,25 @@ class JobTest {
     @BeforeEach
     void submit() {
         table.apply(new JobEvent.Submitted(
-                FENCE, 5, ID, "key", "digest", "name", "sft", "recipe", "/dir", 2, 100, 4, 8, OWNER, INPUTS, "group",
-                true, false));
+                FENCE,
+                5,
+                ID,
+                "key",
+                "digest",
+                "name",
+                "sft",
+                "recipe",
+                "/dir",
+                2,
+                100,
+                4,
+                8,
+                OWNER,
+                INPUTS,
+                "group",
+                true,
+                false,
+                Arithmetic.V5));
     }
 
     private Job job() {
@@ -102,6 +120,7 @@ class JobTest {
                         "group",
                         true,
                         false,
+                        Arithmetic.V5,
                         false,
                         Demand.NO_PLACE,
                         Set.of(),
@@ -244,7 +263,17 @@ class JobTest {
     @Test
     void shouldTakeARevisedRecipeAndNotOwnAnotherFolder() {
         assertThat(changesBy(new JobEvent.Revised(FENCE, 6, ID, "revised", "/dir", 1, 3)))
-                .isEqualTo(Map.of("recipe", "revised", "minWorkers", 1, "maxWorkers", 3, "hasAutoKeys", true));
+                .isEqualTo(Map.of(
+                        "recipe",
+                        "revised",
+                        "minWorkers",
+                        1,
+                        "maxWorkers",
+                        3,
+                        "hasAutoKeys",
+                        true,
+                        "arithmetic",
+                        Arithmetic.NEWEST));
         assertThat(changesBy(new JobEvent.Revised(FENCE, 7, ID, "revised", "/moved", 1, 3)))
                 .isEqualTo(Map.of("dir", "/moved", "ownsFolder", false));
         assertThat(changesBy(new JobEvent.Revised(FENCE, 8, ID, "revised", "/moved", 1, 3)))

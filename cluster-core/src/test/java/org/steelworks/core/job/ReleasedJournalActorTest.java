@@ -57,7 +57,8 @@ class ReleasedJournalActorTest {
             assertThat(table.all())
                     .filteredOn(job -> job.state() == JobState.QUEUED)
                     .isNotEmpty()
-                    .noneMatch(Job::hasAutoKeys);
+                    .noneMatch(Job::hasAutoKeys)
+                    .noneMatch(job -> job.arithmetic().tempersLogProbs());
             Job first = table.find(new JobId("pretrain-0001"));
             assertThat(first.dir()).isEqualTo("/tmp/steel-released/moved");
             assertThat(first.newChapter()).isFalse();

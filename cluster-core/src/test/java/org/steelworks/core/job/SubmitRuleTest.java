@@ -16,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.reason.Reason;
@@ -237,7 +238,27 @@ class SubmitRuleTest {
                         inputs,
                         "group",
                         false,
-                        true));
+                        true,
+                        Arithmetic.NEWEST));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "pipeline, /old/1-grpo, false",
+        "pipeline, /other/1-grpo, true",
+        "grpo, /old/fork, true",
+        "grpo, /, true"
+    })
+    void shouldGiveOnlyAStageTheArithmeticOfAnEarlierJob(String kind, String dir, boolean tempers) {
+        JobTable table = new JobTable();
+        table.apply(new JobEvent.Submitted(
+                1, 0, "old", null, "", "old", kind, "", "/old", 0, 0, 0, 0, null, null, null, false, true, null));
+
+        SubmitRule.Outcome outcome =
+                SubmitRule.decide(table, submit(null, "text", dir, null), recipe, SETTINGS, path -> false, 1, 5);
+
+        assertThat(((SubmitRule.New) outcome).event().arithmetic().tempersLogProbs())
+                .isEqualTo(tempers);
     }
 
     @Test

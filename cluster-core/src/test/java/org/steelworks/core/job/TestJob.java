@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.JobId;
 
 /** Builds the submission of a job. By default it has no owner, 1 to 4 workers, and a folder that is named after it. */
@@ -79,7 +80,8 @@ final class TestJob {
                 null,
                 group,
                 false,
-                true));
+                true,
+                Arithmetic.NEWEST));
         return new JobId(id);
     }
 }

@@ -121,10 +121,14 @@ public final class ModelProbe implements AutoCloseable {
                                 : decoder.loss(rows.batch(), deviceWeights, mean, cancelled))
                         .value();
             } else {
-                TokenObjective tokenObjective =
-                        rows.objective(objective, batch -> reference.tokenScores(batch, cancelled));
-                TokenObjective.TokenScores tokenScores =
-                        decoder.tokenScores(rows.batch(), deviceWeights, tokenObjective.needsEntropy(), cancelled);
+                TokenObjective tokenObjective = rows.objective(
+                        objective, temperature -> reference.tokenScores(rows.batch(), temperature, cancelled));
+                TokenObjective.TokenScores tokenScores = decoder.tokenScores(
+                        rows.batch(),
+                        deviceWeights,
+                        tokenObjective.needsEntropy(),
+                        tokenObjective.temperature(),
+                        cancelled);
                 logProbs = rows.sequenceLogProbs(tokenScores);
                 TokenObjective.LossGradients result = tokenObjective.evaluate(tokenScores);
                 loss = result.loss() / result.count();
@@ -138,9 +142,9 @@ public final class ModelProbe implements AutoCloseable {
         return new Update(loss, logProbs, computeGradients ? gradient.tensors() : Map.of());
     }
 
-    private TokenObjective.TokenScores tokenScores(MicroBatch batch, BooleanSupplier cancelled) {
+    private TokenObjective.TokenScores tokenScores(MicroBatch batch, double temperature, BooleanSupplier cancelled) {
         try (DeviceVectors deviceWeights = decoder.bind(weights)) {
-            return decoder.tokenScores(batch, deviceWeights, cancelled);
+            return decoder.tokenScores(batch, deviceWeights, false, temperature, cancelled);
         }
     }
 

@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.Map;
-import java.util.function.Function;
+import java.util.function.DoubleFunction;
 import java.util.stream.IntStream;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
@@ -67,9 +67,9 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
     /**
      * Creates the DPO or GRPO loss.
      *
-     * @param reference scores the rows with the reference model. It is called only if the loss needs it.
+     * @param reference scores the rows with the reference model at a temperature. It is called only if the loss needs it.
      */
-    TokenObjective objective(ObjectiveSpec objective, Function<MicroBatch, TokenObjective.TokenScores> reference) {
+    TokenObjective objective(ObjectiveSpec objective, DoubleFunction<TokenObjective.TokenScores> reference) {
         return objective
                 .method()
                 .match(
@@ -77,7 +77,7 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
                             throw new IllegalArgumentException("SFT uses the next-token loss");
                         },
                         dpo -> {
-                            TokenObjective.TokenScores scores = reference.apply(batch);
+                            TokenObjective.TokenScores scores = reference.apply(1);
                             return new DpoLoss(
                                     dpo,
                                     IntStream.range(0, scores.rows())
@@ -86,9 +86,12 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
                         },
                         grpo -> new GrpoLoss(
                                 grpo,
+                                grpo.temperature(),
                                 advantages,
                                 oldLogProbs,
-                                grpo.kl() == 0 ? null : reference.apply(batch).logProbs()));
+                                grpo.kl() == 0
+                                        ? null
+                                        : reference.apply(grpo.temperature()).logProbs()));
     }
 
     /** Returns the summed target log-probabilities of each input row, fp32 [B], named {@code logps}. */

@@ -228,11 +228,12 @@ final class Head {
         }
     }
 
-    /** Like {@link #tokenScores(Pass, MicroBatch, boolean)}, but computes logits only at positions with a target. */
-    TokenObjective.TokenScores tokenScoresOnTargets(Pass pass, TargetTokens targetTokens, boolean needsEntropy) {
+    /** Like {@link #tokenScores(Pass, MicroBatch, boolean, double)}, but computes logits only at positions with a target. */
+    TokenObjective.TokenScores tokenScoresOnTargets(
+            Pass pass, TargetTokens targetTokens, boolean needsEntropy, double temperature) {
         MicroBatch row = targetTokens.row();
         try (TensorScope scope = new TensorScope()) {
-            return targetTokens.scatter(tokenScores(gather(pass, row, scope).pass, row, needsEntropy));
+            return targetTokens.scatter(tokenScores(gather(pass, row, scope).pass, row, needsEntropy, temperature));
         }
     }
 
@@ -267,6 +268,7 @@ final class Head {
             DeviceTensor normWeight = pass.weights.finalNormWeight();
             List<DeviceTensor> normed = norm.callAll(scope, pass.h, normWeight, eps);
             DeviceTensor normedHidden = normed.get(0);
+            divide(normedHidden, objective.temperature());
             RowBlocks lmHead = lmHead(pass.weights, scope);
             boolean needsEntropy = objective.needsEntropy();
             TokenObjective.LossGradients objectiveResult =
@@ -296,6 +298,7 @@ final class Head {
                                     rows,
                                     narrow)
                             .close());
+            divide(gradient, objective.temperature());
             DeviceTensor inputGradient = library.kernel("head_norm_backward")
                     .call(
                             gradient,
@@ -309,10 +312,23 @@ final class Head {
     }
 
     /** Computes the targets' log-probabilities, and optionally the entropies, and copies them to the host. */
-    TokenObjective.TokenScores tokenScores(Pass pass, MicroBatch batch, boolean needsEntropy) {
+    TokenObjective.TokenScores tokenScores(Pass pass, MicroBatch batch, boolean needsEntropy, double temperature) {
         try (TensorScope scope = new TensorScope()) {
-            return tokenScores(
-                    pass, batch, normed(pass.h, pass.weights, scope), lmHead(pass.weights, scope), needsEntropy);
+            DeviceTensor normedHidden = normed(pass.h, pass.weights, scope);
+            divide(normedHidden, temperature);
+            return tokenScores(pass, batch, normedHidden, lmHead(pass.weights, scope), needsEntropy);
+        }
+    }
+
+    /**
+     * Divides the LM head's input, or its gradient, in place. The head is linear, so that divides the logits, which are
+     * far larger.
+     */
+    private void divide(DeviceTensor rows, double temperature) {
+        if (temperature != 1) {
+            try (DeviceTensor factor = memory.doubles(1 / temperature)) {
+                library.kernel("scale_in_place").call(rows, factor).close();
+            }
         }
     }
 

@@ -178,16 +178,21 @@ public final class SteelDecoder implements AutoCloseable {
 
     /** Computes the target log-probabilities, without gradients or entropies. */
     public TokenObjective.TokenScores tokenScores(MicroBatch batch, DeviceVectors weights, BooleanSupplier cancelled) {
-        return tokenScores(batch, weights, false, cancelled);
+        return tokenScores(batch, weights, false, 1, cancelled);
     }
 
     /**
      * Computes the target log-probabilities without gradients.
      *
      * @param computeEntropies whether to compute the entropies too
+     * @param temperature see {@link TokenObjective#temperature}
      */
     public TokenObjective.TokenScores tokenScores(
-            MicroBatch batch, DeviceVectors weights, boolean computeEntropies, BooleanSupplier cancelled) {
+            MicroBatch batch,
+            DeviceVectors weights,
+            boolean computeEntropies,
+            double temperature,
+            BooleanSupplier cancelled) {
         Cancellation cancellation = new Cancellation(cancelled);
         try (TensorScope scope = new TensorScope()) {
             Network.PreparedBatch prepared = network.prepareBatch(batch, scope);
@@ -200,8 +205,8 @@ public final class SteelDecoder implements AutoCloseable {
                     CausalLmLoss.plain(MicroBatch.IGNORE_INDEX),
                     cancellation);
             return prepared.targetTokens() == null
-                    ? network.head.tokenScores(pass, batch, computeEntropies)
-                    : network.head.tokenScoresOnTargets(pass, prepared.targetTokens(), computeEntropies);
+                    ? network.head.tokenScores(pass, batch, computeEntropies, temperature)
+                    : network.head.tokenScoresOnTargets(pass, prepared.targetTokens(), computeEntropies, temperature);
         }
     }
 

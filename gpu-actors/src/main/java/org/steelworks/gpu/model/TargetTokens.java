@@ -64,6 +64,11 @@ record TargetTokens(MicroBatch batch, int[] outputIndices, int[] sourceIndices) 
             public boolean needsEntropy() {
                 return objective.needsEntropy();
             }
+
+            @Override
+            public double temperature() {
+                return objective.temperature();
+            }
         };
     }
 

@@ -65,6 +65,9 @@ public final class TrainingKernels {
         if (arithmetic.sharesPrompts()) {
             kernels.addAll(List.of("apart_forward", "apart_backward", "take_rows", "take_rows_backward"));
         }
+        if (arithmetic.tempersLogProbs()) {
+            kernels.add("scale_in_place");
+        }
         if (model.hasLora()) {
             kernels.addAll(List.of("lora_forward", "lora_backward", "take_rows", "take_rows_backward"));
             if (kernels.contains("layer_cached")) {

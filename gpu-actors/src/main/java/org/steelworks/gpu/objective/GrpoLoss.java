@@ -6,12 +6,18 @@ import org.steelworks.core.spec.ObjectiveSpec;
 /**
  * GRPO's clipped objective with a KL penalty and an entropy bonus. Each row is one answer.
  *
+ * @param temperature the temperature of all log-probabilities, including the given ones
  * @param advantages the advantage of each row
  * @param oldLogProbs the old policy's log-probability at each position, or null for on-policy updates, in which every ratio
  *     is 1
  * @param referenceLogProbs the reference model's log-probability at each position, or null if the KL weight is 0
  */
-public record GrpoLoss(ObjectiveSpec.Grpo settings, double[] advantages, float[] oldLogProbs, float[] referenceLogProbs)
+public record GrpoLoss(
+        ObjectiveSpec.Grpo settings,
+        double temperature,
+        double[] advantages,
+        float[] oldLogProbs,
+        float[] referenceLogProbs)
         implements TokenObjective {
     /** A token's KL estimate is clamped to this value and has no gradient above it. */
     private static final double MAX_KL = 10;

@@ -51,4 +51,9 @@ public interface TokenObjective {
     default boolean needsEntropy() {
         return false;
     }
+
+    /** The number by which the logits are divided before the log-probabilities and entropies are taken. */
+    default double temperature() {
+        return 1;
+    }
 }

@@ -66,6 +66,22 @@ record GrpoWork(
         }
         List<int[]> prompts = splitSamples(samples);
         List<List<Answer>> answers = generate(prompts, i -> samplings(sampleIndices[i]), weights, cancelled);
+        return trainOn(sampleIndices, prompts, answers, weights, target, sectionListener, cancelled);
+    }
+
+    /**
+     * Scores the answers to a micro-batch's prompts, and backpropagates their loss.
+     *
+     * @param prompts the sample of each prompt
+     */
+    MicroBatchLoss trainOn(
+            long[] sampleIndices,
+            List<int[]> prompts,
+            List<List<Answer>> answers,
+            DeviceVectors weights,
+            GradientTarget target,
+            SectionListener sectionListener,
+            BooleanSupplier cancelled) {
         MicroBatchLoss total = null;
         for (int i = 0; i < prompts.size(); i++) {
             boolean last = i == prompts.size() - 1;
@@ -167,13 +183,15 @@ record GrpoWork(
         boolean zeroGradient = hasZeroGradient(rewards);
         MicroBatch rows =
                 zeroGradient ? rows(Arrays.copyOf(prompt, 1), firstTokens(completions)) : rows(prompt, completions);
+        double temperature = setup.arithmetic().tempersLogProbs() ? settings.temperature() : 1;
         float[] referenceLogProbs = referenceWeights == null
                 ? null
-                : decoder.tokenScores(rows, referenceWeights.get(), cancelled).logProbs();
+                : decoder.tokenScores(rows, referenceWeights.get(), false, temperature, cancelled)
+                        .logProbs();
         MicroBatchLoss loss = decoder.forwardBackward(
                 rows,
                 weights,
-                new GrpoLoss(settings, advantages, null, referenceLogProbs),
+                new GrpoLoss(settings, temperature, advantages, null, referenceLogProbs),
                 target,
                 setup.train().recomputeLayers(),
                 sectionListener,

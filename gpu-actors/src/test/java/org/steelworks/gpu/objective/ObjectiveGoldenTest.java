@@ -170,13 +170,14 @@ public class ObjectiveGoldenTest {
         float[] oldLogProbs = GoldenFiles.floats(golden.get("obj.old_logp"));
         float[] reference = GoldenFiles.floats(golden.get("obj.ref_logp"));
 
-        TokenObjective.LossGradients actual = new GrpoLoss(settings, advantages, oldLogProbs, reference)
+        TokenObjective.LossGradients actual = new GrpoLoss(settings, 1, advantages, oldLogProbs, reference)
                 .evaluate(new TokenObjective.TokenScores(8, 11, lossMask, logProbs, new float[logProbs.length]));
 
         assertThat(actual.loss() / actual.count())
                 .isCloseTo(expected.path("loss").asDouble(), within(1e-5));
         TokenObjective.LossGradients sequenceMean = new GrpoLoss(
                         grpo(settings.clip(), settings.kl(), 0, ObjectiveSpec.Mean.SEQUENCE),
+                        1,
                         advantages,
                         oldLogProbs,
                         reference)
@@ -238,7 +239,7 @@ public class ObjectiveGoldenTest {
                 MicroBatchLoss loss = forwardBackward(
                         decoder,
                         sharedPrompt ? MicroBatch.of(ids, targets, 4).withGroupSize(4) : MicroBatch.of(ids, targets, 4),
-                        new GrpoLoss(settings, advantages, oldLogProbs, reference),
+                        new GrpoLoss(settings, 1, advantages, oldLogProbs, reference),
                         gradient,
                         tokens);
                 assertThat(loss.sum() / loss.targetCount())

@@ -12,6 +12,7 @@ import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.model.ModelFamiliesGoldenTest;
 import org.steelworks.gpu.model.SteelDecoderGoldenTest;
 import org.steelworks.gpu.objective.ObjectiveGoldenTest;
+import org.steelworks.gpu.train.GrpoGoldenTest;
 import org.steelworks.gpu.train.LoraGoldenTest;
 
 /**
@@ -41,6 +42,12 @@ class CudaGoldensSystemTest {
                 .containsExactly("llama", "mistral", "qwen2", "qwen3");
         // The other cases of peft have head sizes that a GPU's attention does not support.
         LoraGoldenTest.check(OnDevice.gpu(set), "mistral", precision);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"FUSED, FP32", "FUSED, BF16_MIXED", "STOCK, FP32", "STOCK, BF16_MIXED"})
+    void grpoOfTrl(TrainSpec.Kernels set, TrainSpec.Precision precision) {
+        GrpoGoldenTest.check(OnDevice.gpu(set), precision);
     }
 
     @ParameterizedTest

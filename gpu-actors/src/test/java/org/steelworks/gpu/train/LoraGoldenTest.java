@@ -59,7 +59,6 @@ import org.steelworks.gpu.vector.VectorModel;
 public class LoraGoldenTest {
     private static final int ROWS = 2;
     private static final int LENGTH = 12;
-    private static final int SAMPLED_GRADIENT_ELEMENTS = 24;
     private static final int STEPS = 20;
 
     @ParameterizedTest
@@ -301,18 +300,7 @@ public class LoraGoldenTest {
                     .as("%s: loss", name)
                     .isLessThanOrEqualTo(tolerance("error"));
             for (String parameter : names()) {
-                float[] actual = values(result.getValue(), parameter);
-                double norm = Math.sqrt(IntStream.range(0, actual.length)
-                        .mapToDouble(i -> (double) actual[i] * actual[i])
-                        .sum());
-                double relativeError = Math.abs(norm / goldenValues.get() - 1);
-                float largest = goldenValues.get();
-                int count = Math.min(SAMPLED_GRADIENT_ELEMENTS, actual.length);
-                for (int i = 0; i < count; i++) {
-                    float sample = actual[i * (actual.length - 1) / Math.max(1, count - 1)];
-                    relativeError = Math.max(relativeError, Math.abs(sample - goldenValues.get()) / largest);
-                }
-                assertThat(relativeError)
+                assertThat(GoldenFiles.sampledError(values(result.getValue(), parameter), goldenValues))
                         .as("%s: %s of %s", name, label, parameter)
                         .isLessThanOrEqualTo(tolerance("error"));
             }

@@ -60,14 +60,24 @@ final class ObjectiveKeys {
                 "Completions sampled per prompt (group size).");
         key("grpo.prompt_tokens", COUNT, builtIn(384L), GRPO, "Maximum prompt length in tokens.");
         key("grpo.new_tokens", COUNT, builtIn(1024L), GRPO, "Maximum completion length in tokens.");
-        key("grpo.temperature", POSITIVE, builtIn(1.0), GRPO, "Sampling temperature.");
+        key(
+                "grpo.temperature",
+                POSITIVE,
+                builtIn(1.0),
+                GRPO,
+                "Sampling temperature. The loss divides the logits of the policy and of the reference by it.");
         key(
                 "grpo.top_p",
                 new ScalarTypes.Decimal(0, true, Math.nextUp(1.0)),
                 builtIn(1.0),
                 GRPO,
                 "Top-p (nucleus) sampling threshold.");
-        key("grpo.clip", POSITIVE, builtIn(0.2), GRPO, "Clip range (epsilon) of the probability ratio.");
+        key(
+                "grpo.clip",
+                POSITIVE,
+                builtIn(0.2),
+                GRPO,
+                "Clip range (epsilon) of the probability ratio. It has no effect on training: each batch gives one update, so the ratio is 1.");
         key("grpo.kl", NOT_NEGATIVE, builtIn(0.001), GRPO, "Coefficient of the KL penalty against the initial model.");
         key("grpo.entropy", NOT_NEGATIVE, builtIn(0.001), GRPO, "Coefficient of the entropy bonus.");
         key(
@@ -75,13 +85,13 @@ final class ObjectiveKeys {
                 new ScalarTypes.Choice(List.of("group", "none")),
                 builtIn("group"),
                 GRPO,
-                "Whether advantages are divided by the standard deviation of their group.");
+                "Whether advantages are divided by the standard deviation of their group. For Dr. GRPO, set none, with grpo.mean: constant.");
         key(
                 "grpo.mean",
                 choice(ObjectiveSpec.Mean.values(), ObjectiveSpec.Mean::key),
                 builtIn("token"),
                 GRPO,
-                "Loss normalization: average over tokens, average over sequences, or divide by a constant.");
+                "Loss normalization: average over tokens, average over sequences, or divide by a constant, grpo.new_tokens.");
         key(
                 "grpo.reward.name",
                 new ScalarTypes.Choice(ObjectiveSpec.Grpo.REWARDS),

@@ -192,7 +192,7 @@ final class TrainingKeys {
                 builtIn("auto"),
                 TRAINING,
                 "Kernels of a GPU run. auto: fused if they compile and pass the self-test, otherwise stock with a warning."
-                        + " libtorch: the bits of release 0.2.0, also on CPUs."
+                        + " libtorch: the update of release 0.2.0, also on CPUs."
                         + " A resumed run keeps its kernels.");
         key(
                 "train.skip_samples",

@@ -33,7 +33,7 @@ class CudaKernelGraphsSystemTest {
         Set<String> kernels = new TreeSet<>(current.kernels().keySet());
         kernels.retainAll(KeptKernels.released().kernels().keySet());
         ReleasedKernelNamesTest.kernelsOfAllRuns()
-                .forEach(used -> assertThat(kernels).containsAll(used));
+                .forEach(used -> assertThat(kernels).containsAll(ReleasedKernelNamesTest.released(used)));
 
         assertThat(compare(current, kernels))
                 .isEqualTo(kernels.size() + " of " + kernels.size() + " kernels are equal");

@@ -49,6 +49,13 @@ class ReleasedKernelNamesTest {
         return sets;
     }
 
+    /** Leaves out the kernels of later versions of the arithmetic, which do not change a name. */
+    static Set<String> released(Set<String> kernels) {
+        Set<String> released = new TreeSet<>(kernels);
+        released.remove("scale_in_place");
+        return released;
+    }
+
     @ParameterizedTest(name = "{index}")
     @MethodSource("kernelsOfAllRuns")
     void shouldKeepTheReleasedNames(Set<String> kernels) {
@@ -56,10 +63,10 @@ class ReleasedKernelNamesTest {
 
         assertThat(KernelEquivalences.forGpu().name(CURRENT, kernels))
                 .as("kernel-graphs.txt needs these lines:%n%s", lines)
-                .isEqualTo(KernelSource.digest(RELEASED.kernels(kernels)));
+                .isEqualTo(KernelSource.digest(RELEASED.kernels(released(kernels))));
         assertThat(KernelEquivalences.forCpu().name(CURRENT, kernels))
                 .as("kernel-results.txt needs these lines:%n%s", lines)
-                .isEqualTo(KernelEquivalences.forCpu().name(RELEASED, kernels));
+                .isEqualTo(KernelEquivalences.forCpu().name(RELEASED, released(kernels)));
     }
 
     @Test

@@ -28,6 +28,7 @@ import org.steelworks.ops.run.tokens.RunTokens;
  *
  * @param firstLaunch whether the job has never run, so that no worker has state of it
  * @param restricted whether the job may use only the files that passed its access check
+ * @param newest the version with which a new run starts
  * @param referenceScores the reference log-probabilities requested by an earlier {@link ReferencePass.ScoresMissing}, or null
  */
 record PrepareFolder(
@@ -37,6 +38,7 @@ record PrepareFolder(
         boolean confined,
         boolean firstLaunch,
         boolean restricted,
+        Arithmetic newest,
         ReferencePass.Scored referenceScores)
         implements ChildTask<PrepareFolder.Prepared> {
     /**
@@ -81,6 +83,7 @@ record PrepareFolder(
         RunSpec.Training spec = TuningRun.prepare(
                 confined ? requested.asConfined() : requested,
                 dir,
+                newest,
                 new EncodingProgress(recipe.training(), progress),
                 referenceScores);
         return new Prepared(

@@ -221,6 +221,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                         request.confined(),
                         !request.resume(),
                         request.inputs() != null,
+                        request.arithmetic(),
                         referenceScores))
                 .thenCompose(prepared -> Futures.supply(blockingExecutor, () -> requestShards(prepared)));
     }

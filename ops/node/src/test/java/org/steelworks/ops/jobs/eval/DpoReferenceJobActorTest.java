@@ -13,6 +13,7 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.RunRequest;
@@ -75,7 +76,7 @@ class DpoReferenceJobActorTest {
             kit.spawn(EvalHost.create(1, temp.resolve("node")), DispatcherSelector.blocking());
             kit.spawn(DpoReferenceJob.launch(request, pairs, observation -> {}, Clock.systemUTC(), scored));
             TuningRun.prepare(recipe("cpu").training(), inProcessRun);
-            TuningRun.prepare(gpuSpec, run, RowsProgress.NONE, scored.get());
+            TuningRun.prepare(gpuSpec, run, Arithmetic.NEWEST, RowsProgress.NONE, scored.get());
         } finally {
             kit.shutdownTestKit();
         }

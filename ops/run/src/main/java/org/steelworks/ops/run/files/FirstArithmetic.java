@@ -20,11 +20,11 @@ public final class FirstArithmetic {
     private FirstArithmetic() {}
 
     /** Records the version of a new run. A run that has started, and a fork, keep what they have. */
-    public static void record(RunSpec.Training spec, Path dir) throws IOException {
+    public static void record(RunSpec.Training spec, Path dir, Arithmetic newest) throws IOException {
         if (spec.fork() != null || RunInputCopies.hasStarted(dir)) {
             return;
         }
-        write(Arithmetic.ofNewRun(spec.train()), dir);
+        write(newest.forNewRun(spec), dir);
     }
 
     public static void write(Arithmetic version, Path dir) throws IOException {

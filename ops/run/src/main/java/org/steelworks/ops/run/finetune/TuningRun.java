@@ -77,24 +77,29 @@ public final class TuningRun {
      * @throws IOException if an example, file or model is unusable; the message names it and a remedy
      */
     public static RunSpec.Training prepare(RunSpec.Training spec, Path dir) throws IOException {
-        return prepare(spec, dir, RowsProgress.NONE, null);
+        return prepare(spec, dir, Arithmetic.NEWEST, RowsProgress.NONE, null);
     }
 
     /**
      * Prepares the run and reports the encoding progress.
      *
+     * @param newest the newest version of the release that accepted the run
      * @param referenceScores the scores requested by an earlier {@link ReferencePass.ScoresMissing}, or null
      */
     public static RunSpec.Training prepare(
-            RunSpec.Training spec, Path dir, RowsProgress progress, ReferencePass.Scored referenceScores)
+            RunSpec.Training spec,
+            Path dir,
+            Arithmetic newest,
+            RowsProgress progress,
+            ReferencePass.Scored referenceScores)
             throws IOException {
 
         if (!spec.kind().isFineTuning()) {
             InitialWeights.copyForPretraining(spec.model(), dir);
-            FirstArithmetic.record(spec, dir);
+            FirstArithmetic.record(spec, dir, newest);
         } else if (!isPrepared(dir)) {
             ReencodingGuard.guard(
-                    spec, dir, () -> encodeRows(spec, dir, dir.resolve(FOLDER), progress, referenceScores));
+                    spec, dir, () -> encodeRows(spec, dir, dir.resolve(FOLDER), newest, progress, referenceScores));
         }
         InitialWeights.addMissingCopy(read(spec, dir), dir);
         return read(spec, dir);
@@ -204,7 +209,12 @@ public final class TuningRun {
     }
 
     private static void encodeRows(
-            RunSpec.Training spec, Path dir, Path folder, RowsProgress progress, ReferencePass.Scored referenceScores)
+            RunSpec.Training spec,
+            Path dir,
+            Path folder,
+            Arithmetic newest,
+            RowsProgress progress,
+            ReferencePass.Scored referenceScores)
             throws IOException {
         DirectoryStore store = new DirectoryStore(dir);
         store.delete(FOLDER);
@@ -238,11 +248,7 @@ public final class TuningRun {
         write(
                 dir,
                 new Preparation(
-                        initialWeights.toString(),
-                        tokenizer.toString(),
-                        rows,
-                        Arithmetic.ofNewRun(spec.train()),
-                        extraEosIds));
+                        initialWeights.toString(), tokenizer.toString(), rows, newest.forNewRun(spec), extraEosIds));
         Disk.delete(dir.resolve(REFERENCE_STEP));
         Disk.delete(dir.resolve(ReferencePass.FOLDER));
     }
