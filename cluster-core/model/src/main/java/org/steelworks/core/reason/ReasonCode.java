@@ -158,6 +158,13 @@ public enum ReasonCode {
     REPEATING("{0} generations were formed without a new step, each for the same cause: {1}"),
     VALIDATION_LOSS("validation loss {0}"),
     VALIDATION_REWARD("validation reward {0}"),
+    NO_REWARD_SIGNAL("there was no reward signal in the last {0} steps: all completions of each prompt got the same"
+            + " reward, {1} on average. Read the completions. If all are wrong, check grpo.reward, the answer format that"
+            + " the prompts ask for, and grpo.new_tokens. If all are right, use harder prompts. If they hardly differ,"
+            + " raise grpo.temperature"),
+    UNTEMPERED_LOSS("this run keeps the loss of the earlier release that accepted it or its parent: it samples at"
+            + " grpo.temperature {0}, but trains the policy at temperature 1. To train the sampled policy, start a new"
+            + " run, for example with model.init: RUN@STEP"),
     NON_FINITE("step {0} is not finite ({1})"),
     NON_FINITE_RETRIED("{0}: other workers compute it again"),
     NON_FINITE_SKIPPED("{0} twice with the same result: it is skipped as train.non_finite says"),

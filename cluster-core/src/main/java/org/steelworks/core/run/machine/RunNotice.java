@@ -60,7 +60,9 @@ public record RunNotice(Type type, long generation, String worker, long step, Re
         REPAIRED,
         /** The notice's worker is the name of a machine. */
         LINK_SLOW,
-        LINK_STEADY;
+        LINK_STEADY,
+        /** The run continues, but probably does not learn what its user meant. */
+        WARNING;
     }
 
     public static RunNotice of(Type type, long generation, String worker, long step, Reason reason) {

@@ -97,17 +97,12 @@ public final class RecipeWarnings {
     private static void print(Recipe recipe, String prefix, Cpus cpus, PrintWriter err) {
         RunSpec.Training run = recipe.training();
         TrainSpec train = run.train();
-        long parameters = ParameterTable.of(run.model().spec().base()).elements();
         Stream.of(
                         warmupWarning(run),
                         zeroRateWarning(run),
                         SettingsRule.checkNoDecay(
                                 train, ParameterTable.of(run.model().spec())),
-                        SettingsRule.checkLearningRate(
-                                run.kind(),
-                                train.optimizer().lr(),
-                                parameters,
-                                run.model().spec().hasLora()),
+                        SettingsRule.checkLearningRate(run),
                         SettingsRule.checkIdleCores(train, cpus))
                 .flatMap(Optional::stream)
                 .forEach(warning -> print(recipe, prefix, warning, err));

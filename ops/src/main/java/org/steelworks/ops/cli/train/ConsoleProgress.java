@@ -2,15 +2,19 @@ package org.steelworks.ops.cli.train;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.cli.console.StatusLine;
 import org.steelworks.ops.node.wiring.JobFollower;
 import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 import org.steelworks.ops.run.files.Eta;
+import org.steelworks.ops.run.files.ReasonJson;
 import org.steelworks.ops.workflow.text.FittedLine;
 
 /**
@@ -57,6 +61,9 @@ final class ConsoleProgress implements JobFollower.Listener {
     private final List<Double> curve = new ArrayList<>();
 
     private final Eta eta = new Eta();
+    /** The warnings shown, without their arguments. A later job of the run would repeat them. */
+    private final Set<String> shownWarnings = new HashSet<>();
+
     private long totalSteps;
     private JsonNode lastMetrics;
     private boolean started;
@@ -127,6 +134,10 @@ final class ConsoleProgress implements JobFollower.Listener {
     public void event(JsonNode event) {
         hadEvents = true;
         String type = event.path("type").asText();
+        if (type.equals("warning")) {
+            printWarning(event);
+            return;
+        }
         if (!SHOWN_EVENTS.contains(type)
                 || (type.equals("joined") && !started)
                 || (laterJob && !started && (type.equals("examples") || type.equals("restored")))) {
@@ -148,6 +159,13 @@ final class ConsoleProgress implements JobFollower.Listener {
                 event.path("worker").asText(""),
                 seconds,
                 event.path("reason").asText()));
+    }
+
+    private void printWarning(JsonNode event) {
+        Reason warning = ReasonJson.read(event);
+        if (shownWarnings.add(warning.code() + warning.literal()) || !laterJob) {
+            status.println("warning: " + warning.english());
+        }
     }
 
     @Override

@@ -62,10 +62,13 @@ class RecipeWarningsTest {
         "DPO, 1e-4, 1000000, false",
         "DPO, 3e-4, 1000000, true",
         "PRETRAIN, 1e-2, 135000000, false",
-        "GRPO, 1e-2, 135000000, false"
+        "GRPO, 3e-4, 135000000, true",
+        "GRPO, 2e-5, 135000000, false",
+        "GRPO, 5e-4, 1000000, false",
+        "GRPO, 3e-3, 1000000, true"
     })
     void shouldWarnOfAnUnusuallyHighLearningRate(RunKind kind, double lr, long parameters, boolean warns) {
-        assertThat(SettingsRule.checkLearningRate(kind, lr, parameters).isPresent())
+        assertThat(SettingsRule.checkLearningRate(kind, lr, parameters, false).isPresent())
                 .isEqualTo(warns);
     }
 

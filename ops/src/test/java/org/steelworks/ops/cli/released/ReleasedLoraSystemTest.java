@@ -19,8 +19,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Chapter;
@@ -65,10 +63,17 @@ class ReleasedLoraSystemTest {
         folders.close();
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"lora", "grpo"})
-    void shouldResumeARun(String name) throws Exception {
-        resume(name, "train", ROOT.resolve("work/" + name + ".yaml"));
+    @Test
+    void shouldResumeALoraRun() throws Exception {
+        resume("lora", "train", ROOT.resolve("work/lora.yaml"));
+    }
+
+    /** The random model earns no reward in its 20 steps, of which the release trained the first. */
+    @Test
+    void shouldResumeAGrpoRunAndWarnThatItHasNoRewardSignal() throws Exception {
+        assertThat(resume("grpo", "train", ROOT.resolve("work/grpo.yaml")).err())
+                .containsOnlyOnce("warning: there was no reward signal in the last 20 steps")
+                .doesNotContain("at temperature 1");
     }
 
     @Test
@@ -125,11 +130,12 @@ class ReleasedLoraSystemTest {
                 .enrolIfNeeded();
     }
 
-    private static void resume(String name, Object... command) throws Exception {
+    private static CliRun resume(String name, Object... command) throws Exception {
         Path run = ROOT.resolve(name);
         Chapter before = chapter(run);
-        runSuccessfully(command, "--dir", run, "--workers", 1, "--resume", "--new-chapter");
+        CliRun result = runSuccessfully(command, "--dir", run, "--workers", 1, "--resume", "--new-chapter");
         assertFinalState(run, name, before);
+        return result;
     }
 
     private static void assertFinalState(Path run, String name, Chapter before) throws Exception {
@@ -152,13 +158,18 @@ class ReleasedLoraSystemTest {
 
     private String steel(Object... command) {
         return runSuccessfully(
-                command, "--cluster", "http://127.0.0.1:" + httpPort, "--token-file", ROOT.resolve("work/ada.token"));
+                        command,
+                        "--cluster",
+                        "http://127.0.0.1:" + httpPort,
+                        "--token-file",
+                        ROOT.resolve("work/ada.token"))
+                .out();
     }
 
-    private static String runSuccessfully(Object[] command, Object... options) {
+    private static CliRun runSuccessfully(Object[] command, Object... options) {
         CliRun result =
                 CliRun.of(Stream.concat(Stream.of(command), Stream.of(options)).toArray());
         assertThat(result.exitCode()).as(result.err()).isZero();
-        return result.out();
+        return result;
     }
 }

@@ -6,14 +6,17 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.cli.console.StatusLine;
 import org.steelworks.ops.cli.console.Streams;
+import org.steelworks.ops.run.files.ReasonJson;
 
 class ConsoleProgressTest {
     @Test
@@ -35,6 +38,23 @@ class ConsoleProgressTest {
         nowNs.set(120_000_000_000L);
         progress.step(JsonNodeFactory.instance.objectNode().put("step", 2).put("reward_accuracy", 0.75));
         assertThat(output.toString()).contains("  step 2/12  accuracy 0.75");
+    }
+
+    @Test
+    void shouldNotRepeatAWarningInALaterJobOfTheRun() {
+        StringWriter output = new StringWriter();
+        PrintWriter writer = new PrintWriter(output);
+        Streams streams = new Streams(InputStream.nullInputStream(), writer, writer, false);
+        ConsoleProgress progress = new ConsoleProgress(new StatusLine(streams, false, () -> 0));
+
+        for (String reward : List.of("0.000", "0.500")) {
+            progress.beginJob();
+            progress.event(ReasonJson.put(
+                    JsonNodeFactory.instance.objectNode().put("type", "warning"),
+                    ReasonCode.NO_REWARD_SIGNAL.of(20, reward)));
+        }
+
+        assertThat(output.toString()).containsOnlyOnce("warning: there was no reward signal");
     }
 
     private static JobView job(JobState state, long steps) {

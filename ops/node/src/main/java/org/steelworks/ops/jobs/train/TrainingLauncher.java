@@ -65,6 +65,7 @@ import org.steelworks.ops.run.files.RunFiles;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunLog;
 import org.steelworks.ops.run.files.RunObservation;
+import org.steelworks.ops.run.files.SettingsRule;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
 import org.steelworks.ops.run.finetune.ReferencePass;
 import org.steelworks.ops.run.history.PlanForkReplay;
@@ -651,6 +652,10 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 getContext().getSystem().settings().config());
         getContext().spawn(ShardScrubber.create(files, feeder, dataState.sampleBytes(), checkRate), "shard-scrubber");
         examplesSummary.lines().forEach(line -> files.event(RunNotice.of(RunNotice.Type.EXAMPLES, 0, "", -1, line)));
+        Reason untempered = SettingsRule.checkTemperature(spec, firstArithmetic);
+        if (!untempered.isEmpty()) {
+            files.event(RunNotice.of(RunNotice.Type.WARNING, 0, "", -1, untempered));
+        }
         getContext()
                 .spawn(
                         RunFilesHost.create(

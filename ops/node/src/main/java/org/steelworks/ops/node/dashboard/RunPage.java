@@ -251,6 +251,7 @@ final class RunPage {
         }
         html.close("p");
         renderCause();
+        new LearningWarnings(html, words).render(job);
         html.open("p", "class", "actions");
         renderActions();
         html.element("a", words.translate("action.log"), "href", path() + "/logs", "class", "button");

@@ -226,6 +226,7 @@ record Words(Language language) {
                             "differs" -> "bad";
                     case "overdue",
                             "unverified",
+                            "warning",
                             "slow",
                             "link_slow",
                             "data_slow",

@@ -12,6 +12,7 @@ public final class MetricNames {
     public static final String LOSS = "loss";
     public static final String REWARD = "reward";
     public static final String REWARD_ACCURACY = "reward_accuracy";
+    public static final String EQUAL_GROUPS = "equal_groups";
     public static final String GRAD_NORM = "grad_norm";
     public static final String LR = "lr";
     public static final String TOKENS_PER_SECOND = "tokens_per_second";

@@ -61,6 +61,7 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.MixtureChange;
 import org.steelworks.ops.platform.version.BuildsFile;
+import org.steelworks.ops.run.curves.RewardSignal;
 
 /**
  * Manages the files in a run folder: {@code ledger.jsonl}, {@code metrics.jsonl}, {@code events.jsonl},
@@ -110,6 +111,7 @@ public final class RunFiles implements RunStorage {
     private final ReplicationBarrier gate;
     private final ShardIntegrityTracker shardIntegrity;
     private final AuditFile audits;
+    private final RewardSignal rewardSignal;
     private final long lastStep;
     private boolean runFailed;
     private RecordFiles files;
@@ -172,6 +174,7 @@ public final class RunFiles implements RunStorage {
                         || chapterStarts.contains(step)
                         || shardIntegrity.protects(step));
         this.lastStep = shardSetup.steps();
+        this.rewardSignal = new RewardSignal(folder.dir(), lastStep);
         this.audits = new AuditFile(folder.dir(), shardSetup.steps());
         publisher.keepForRollback(audits::rollbackSteps);
         this.catalog = publisher.catalog();
@@ -460,8 +463,7 @@ public final class RunFiles implements RunStorage {
 
     @Override
     public void recordValidation(long step, double loss) {
-        boolean isGrpo = folder.objective() != null && folder.objective().kind() == RunKind.GRPO;
-        Reason result = isGrpo
+        Reason result = isGrpo()
                 ? ReasonCode.VALIDATION_REWARD.of(String.format(Locale.ROOT, "%.3f", loss))
                 : ReasonCode.VALIDATION_LOSS.of(String.format(Locale.ROOT, "%.4f", loss));
         run(() -> {
@@ -540,6 +542,7 @@ public final class RunFiles implements RunStorage {
         }
         if (last instanceof Durable durable) {
             eventListener.accept(new RunObservation.StepRecorded(folder.run(), durable.progress()));
+            checkRewardSignal(durable.progress().step());
         }
         for (Iterator<DurabilityWaiter> iterator = durabilityWaiters.iterator(); iterator.hasNext(); ) {
             DurabilityWaiter gate = iterator.next();
@@ -548,6 +551,20 @@ public final class RunFiles implements RunStorage {
                 gate.done().complete(files.lastDurableStep());
             }
         }
+    }
+
+    /** Nothing follows the event of a failure, because the last event tells readers that the run has ended. */
+    private void checkRewardSignal(long step) {
+        if (isGrpo() && replayedChapter == null && !runFailed) {
+            Reason warning = rewardSignal.dueWarning(step);
+            if (!warning.isEmpty()) {
+                add(RunNotice.of(RunNotice.Type.WARNING, generation, "", step, warning));
+            }
+        }
+    }
+
+    private boolean isGrpo() {
+        return folder.objective() != null && folder.objective().kind() == RunKind.GRPO;
     }
 
     private void reportWriteError() {

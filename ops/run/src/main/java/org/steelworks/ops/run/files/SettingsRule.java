@@ -8,12 +8,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.NamePattern;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 
 /** Warns of training settings that are valid but probably unintended. No warning stops a run. */
@@ -31,7 +35,15 @@ public final class SettingsRule {
 
     private static final LearningRateLimits LORA_DPO = new LearningRateLimits("5e-6 to 5e-5", 5e-4, 5e-3);
 
-    /** Toy models such as the quickstart's need higher rates: its recipes use 4e-3 for SFT and 1e-4 for DPO. */
+    /** GRPO is usually run at about 1e-6. {@code steel finetune} chooses up to 2e-5, and with LoRA up to 4.2e-4. */
+    private static final LearningRateLimits GRPO = new LearningRateLimits("1e-6 to 2e-5", 5e-5, 1e-3);
+
+    private static final LearningRateLimits LORA_GRPO = new LearningRateLimits("1e-5 to 5e-4", 1e-3, 5e-3);
+
+    /**
+     * Toy models such as the quickstart's need higher rates: its recipes use 4e-3 for SFT, 1e-4 for DPO and 5e-4 for
+     * GRPO.
+     */
     private static final long TOY_PARAMETERS = 10_000_000;
 
     private record LearningRateLimits(String typicalRange, double max, double toyMax) {}
@@ -165,16 +177,26 @@ public final class SettingsRule {
     }
 
     /** Warns of a learning rate that is likely to cause catastrophic forgetting. */
-    public static Optional<Warning> checkLearningRate(RunKind kind, double lr, long parameters) {
-        return checkLearningRate(kind, lr, parameters, false);
+    public static Optional<Warning> checkLearningRate(RunSpec.Training run) {
+        ModelSpec model = run.model().spec();
+        return checkLearningRate(
+                run.kind(),
+                run.train().optimizer().lr(),
+                ParameterTable.of(model.base()).elements(),
+                model.hasLora());
     }
 
     /** @param parameters the model's parameter count, without its adapter */
     public static Optional<Warning> checkLearningRate(RunKind kind, double lr, long parameters, boolean lora) {
-        if (kind != RunKind.SFT && kind != RunKind.DPO) {
+        if (!kind.isFineTuning()) {
             return Optional.empty();
         }
-        LearningRateLimits rates = kind == RunKind.SFT ? (lora ? LORA_SFT : SFT) : (lora ? LORA_DPO : DPO);
+        LearningRateLimits rates =
+                switch (kind) {
+                    case DPO -> lora ? LORA_DPO : DPO;
+                    case GRPO -> lora ? LORA_GRPO : GRPO;
+                    default -> lora ? LORA_SFT : SFT;
+                };
         boolean isToy = parameters < TOY_PARAMETERS;
         if (lr <= (isToy ? rates.toyMax() : rates.max())) {
             return Optional.empty();
@@ -186,6 +208,15 @@ public final class SettingsRule {
                                 + " learnt",
                         lr, kind.name() + (lora ? " with LoRA" : ""), rates.typicalRange()),
                 isToy ? format("Lower it; a model this small takes up to %.0e", rates.toyMax()) : "Lower it");
+    }
+
+    /** Explains that a GRPO run's loss ignores its temperature, or returns an empty reason. */
+    public static Reason checkTemperature(RunSpec.Training run, Arithmetic arithmetic) {
+        if (run.kind() != RunKind.GRPO || arithmetic.tempersLogProbs()) {
+            return Reason.NONE;
+        }
+        double temperature = run.objective().grpo().temperature();
+        return temperature == 1 ? Reason.NONE : ReasonCode.UNTEMPERED_LOSS.of(temperature);
     }
 
     /** Warns if more than half of the cores stay idle. A step can use at most one worker per leaf. */

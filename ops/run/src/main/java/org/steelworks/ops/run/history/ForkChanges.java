@@ -6,6 +6,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.steelworks.core.ledger.Fork;
 import org.steelworks.core.recipe.ForkKeyRule;
 import org.steelworks.core.recipe.Recipe;
@@ -107,9 +109,12 @@ final class ForkChanges {
                 .forEach(chapter ->
                         warnings.add("the fork does not inherit the chapter that its parent began after step "
                                 + chapter.step() + " (" + chapter.differs() + "), so their later steps may differ"));
-        SettingsRule.checkMinimumRate(recipe.training().train())
+        Stream.of(
+                        SettingsRule.checkMinimumRate(recipe.training().train()),
+                        SettingsRule.checkLearningRate(recipe.training()))
+                .flatMap(Optional::stream)
                 .map(SettingsRule.Warning::text)
-                .ifPresent(warnings::add);
+                .forEach(warnings::add);
         return warnings;
     }
 
