@@ -243,7 +243,12 @@ record GrpoWork(
         for (int i = 0; i < scores.size(); i++) {
             ScoredAnswer score = scores.get(i);
             answers.add(new AnsweredPrompt.Scored(
-                    score.text(), completions.get(i).ids().length, score.verdict(), score.reward(), advantages[i]));
+                    score.text(),
+                    completions.get(i).ids().length,
+                    score.verdict(),
+                    score.reward(),
+                    advantages[i],
+                    !completions.get(i).hasStopToken()));
         }
         return new AnsweredPrompt(sampleIndex / setup.train().globalBatch() + 1, sampleIndex, prompt, answers);
     }

@@ -13,8 +13,10 @@ public record AnsweredPrompt(long step, long sample, String prompt, List<Scored>
      *
      * @param tokens the number of tokens, including the stop token
      * @param advantage the advantage over the other answers, which is the training signal
+     * @param cutOff whether the token limit ended it
      */
-    public record Scored(String text, int tokens, RewardFunction.Verdict verdict, double reward, double advantage) {}
+    public record Scored(
+            String text, int tokens, RewardFunction.Verdict verdict, double reward, double advantage, boolean cutOff) {}
 
     public AnsweredPrompt {
         answers = List.copyOf(answers);
@@ -36,7 +38,8 @@ public record AnsweredPrompt(long step, long sample, String prompt, List<Scored>
                                 answer.tokens,
                                 answer.verdict,
                                 answer.reward,
-                                answer.advantage))
+                                answer.advantage,
+                                answer.cutOff))
                         .toList());
     }
 

@@ -102,14 +102,17 @@ class RewardSystemTest {
     private static void assertMetricsMatchCompletions(Path run) throws IOException {
         List<String> lines = Files.readAllLines(run.resolve("metrics.jsonl"));
         double sum = 0;
+        double cutOff = 0;
         for (String line : Files.readAllLines(run.resolve("completions-1.jsonl"))) {
             JsonNode answer = JSON.readTree(line);
             sum += answer.path("reward").asDouble();
             assertThat(answer.path("verdict").asText()).isIn("right", "cut_off");
+            cutOff += answer.path("cut_off").asInt();
         }
         JsonNode first = JSON.readTree(lines.get(0));
         assertThat(first.path("reward").asDouble()).isEqualTo(sum / (PROMPTS * COMPLETIONS));
         assertThat(first.path("right").asDouble()).isEqualTo(1);
+        assertThat(first.path("cut_off").asDouble()).isPositive().isEqualTo(cutOff / (PROMPTS * COMPLETIONS));
         assertThat(first.path("kl").asDouble()).isZero();
         assertThat(first.path("validation_reward_before").asDouble()).isPositive();
         assertThat(JSON.readTree(lines.get(1)).path("validation_reward").asDouble())

@@ -108,7 +108,7 @@ final class CompletionFiles {
             line.put("prompt", prompt.prompt()).put("completion", answer.text());
             line.put("verdict", answer.verdict().key());
             line.put("reward", answer.reward()).put("advantage", answer.advantage());
-            line.put("tokens", answer.tokens());
+            line.put("tokens", answer.tokens()).put("cut_off", answer.cutOff());
             lines.append(line).append('\n');
         }
     }

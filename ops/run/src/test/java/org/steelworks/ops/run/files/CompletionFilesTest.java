@@ -22,8 +22,8 @@ class CompletionFilesTest {
                 sample,
                 "question " + sample,
                 List.of(
-                        new AnsweredPrompt.Scored("yes\n", 2, Verdict.RIGHT, 1, 0.5),
-                        new AnsweredPrompt.Scored("", 1, Verdict.NO_ANSWER, 0, -0.5)));
+                        new AnsweredPrompt.Scored("yes\n", 2, Verdict.RIGHT, 1, 0.5, true),
+                        new AnsweredPrompt.Scored("", 1, Verdict.NO_ANSWER, 0, -0.5, false)));
     }
 
     @Test
@@ -37,7 +37,7 @@ class CompletionFilesTest {
         assertThat(dir.resolve("completions-1.jsonl"))
                 .content()
                 .startsWith("{\"step\":1,\"sample\":0,\"answer\":0,\"prompt\":\"question 0\",\"completion\":\"yes\\n\","
-                        + "\"verdict\":\"right\",\"reward\":1.0,\"advantage\":0.5,\"tokens\":2}\n")
+                        + "\"verdict\":\"right\",\"reward\":1.0,\"advantage\":0.5,\"tokens\":2,\"cut_off\":true}\n")
                 .hasLineCount(4);
         Completions read = Completions.read(dir, 0, "no_answer", 1);
         assertThat(read.counts()).containsEntry("right", 2).containsEntry("no_answer", 2);
