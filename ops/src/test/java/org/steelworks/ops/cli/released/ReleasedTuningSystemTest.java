@@ -23,6 +23,7 @@ import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.recipe.Recipe;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.ReleasedFolders;
 import org.steelworks.ops.cli.finetune.PromptConsistencyTest;
@@ -110,7 +111,10 @@ class ReleasedTuningSystemTest {
                 train: {steps: 2, global_batch: 2, micro_batch: 2, precision: fp32, schedule: {name: constant, warmup_steps: 0}}
                 checkpoint: {every_steps: 2, keep: 3}
                 """);
-        TuningRun.prepare(RunRecipes.reader().read(recipe, Overrides.none()).training(), run);
+        Recipe resolved = RunRecipes.reader().read(recipe, Overrides.none());
+        TuningRun.prepare(resolved.training(), run);
+        // Without a recorded recipe, the run would not know that the rows are its own, and would encode them again.
+        Files.writeString(run.resolve("recipe.resolved.yaml"), "# recipe digest none\n" + resolved.resolvedYaml());
         Path rows = run.resolve("examples/rows.json");
         Files.writeString(
                 rows,
