@@ -9,7 +9,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
 import org.steelworks.checkpoint.format.ElementType;
 import org.steelworks.checkpoint.format.FloatConversion;
 import org.steelworks.checkpoint.format.FormatException;
@@ -84,9 +83,7 @@ final class PeftWeights {
      */
     private static List<String> modules(
             PeftConfig config, ModelSpec model, Map<String, SafetensorsHeader.Entry> tensors) {
-        return IntStream.range(0, model.layers())
-                .boxed()
-                .flatMap(layer -> LoraSpec.supportedModules(model).stream().map(name -> LoraSpec.module(layer, name)))
+        return LoraSpec.supportedModules(model, 0, model.layers()).stream()
                 .filter(module -> config.requiresWeightsFor(module)
                         || tensors.containsKey(PREFIX + module + LoraAdapter.A_SUFFIX))
                 .toList();

@@ -29,11 +29,14 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.spec.AttentionSpec;
+import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ModuleRole;
 import org.steelworks.core.spec.MuonSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.ParameterGroup;
@@ -161,6 +164,13 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 DeviceRecord.Present.class,
                 Exclusion.class,
                 DeviceKind.class,
-                InflowMeter.Inflow.class);
+                InflowMeter.Inflow.class,
+                BlockSpec.class,
+                BlockSpec.Option.class,
+                BlockSpec.Multipliers.class,
+                BlockSpec.QueryScale.class,
+                BlockSpec.DeltaRule.class,
+                LayerType.class,
+                ModuleRole.class);
     }
 }

@@ -1,6 +1,6 @@
 package org.steelworks.gpu.generate;
 
-import org.steelworks.gpu.plan.DecodingPlan;
+import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.tensor.Placement;
 
 /**
@@ -12,12 +12,11 @@ import org.steelworks.gpu.tensor.Placement;
 record Chunking(int largeChunk, int smallChunk) {
     /**
      * Uses a single chunk size on a GPU, because the kernel launch overhead of a forward pass does not depend on the
-     * token count.
+     * token count. So does a model that needs snapshots, whose prompts must agree on all boundaries to share one.
      */
-    static Chunking of(Placement placement) {
-        return placement == Placement.CUDA
-                ? new Chunking(DecodingPlan.GPU_PREFILL_CHUNK, DecodingPlan.GPU_PREFILL_CHUNK)
-                : new Chunking(128, 64);
+    static Chunking of(SteelDecoder decoder) {
+        int large = decoder.decoding().prefillChunk();
+        return new Chunking(large, decoder.placement() == Placement.CUDA || decoder.needsSnapshots() ? large : 64);
     }
 
     /** The end of the chunk that begins at {@code from}, in a prompt of {@code length} tokens. */

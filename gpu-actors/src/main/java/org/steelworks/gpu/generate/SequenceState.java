@@ -23,6 +23,7 @@ final class SequenceState implements AutoCloseable {
     private final List<DeviceTensor> lastHiddenStates = new ArrayList<>();
 
     private int prefilledLength;
+    private int branchPoint;
 
     /**
      * Creates a sequence that is not prefilled yet.
@@ -97,6 +98,20 @@ final class SequenceState implements AutoCloseable {
             sharedEnd = chunkEnd(sharedEnd);
         }
         return sharedEnd;
+    }
+
+    /** Like {@link #sharedLength}, but only up to a position to which the cache can return. */
+    int reusableLength(SequenceState other) {
+        return cache.reusableLength(sharedLength(other));
+    }
+
+    /** The position at which this prompt leaves the most similar earlier one, or 0. */
+    int branchPoint() {
+        return branchPoint;
+    }
+
+    void setBranchPoint(int position) {
+        branchPoint = position;
     }
 
     /**

@@ -12,6 +12,7 @@ import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.KvCache;
 import org.steelworks.gpu.model.SteelDecoder;
+import org.steelworks.gpu.plan.DecodingPlan;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**
@@ -38,7 +39,7 @@ public final class TorchDecoder implements Decoder<SequenceState> {
 
     @Override
     public SequenceState open(int[] prompt, int capacity, int topLogProbs) {
-        return new SequenceState(prompt, decoder.cache(capacity), topLogProbs, Chunking.of(decoder.placement()));
+        return new SequenceState(prompt, decoder.cache(capacity), topLogProbs, Chunking.of(decoder));
     }
 
     @Override
@@ -50,6 +51,9 @@ public final class TorchDecoder implements Decoder<SequenceState> {
         int[] prompt = sequence.tokens();
         int from = sequence.prefilledLength();
         int end = decoder.mixesPositions() ? prompt.length : sequence.chunkEnd(from);
+        if (from > 0 && (end == prompt.length || from == sequence.branchPoint())) {
+            sequence.cache.snapshot();
+        }
         int[] ids = Arrays.copyOfRange(prompt, from, end);
         try (DeviceTensor hiddenStates = decoder.prefill(ids, weights, sequence.cache, cancelled)) {
             List<TopLogProbs> scores = scores(sequence, hiddenStates, ids);
@@ -73,10 +77,17 @@ public final class TorchDecoder implements Decoder<SequenceState> {
     }
 
     private void reusePrefix(SequenceState sequence, Collection<SequenceState> others) {
+        if (decoder.needsSnapshots() && sequence.prefilledLength() == 0) {
+            // A third prompt is likely to leave this one where this one leaves another, such as after a system message.
+            List<SequenceState> strangers =
+                    others.stream().filter(other -> other != sequence).toList();
+            SequenceState nearest = prefixCache.longestMatch(strangers, other -> other.sharedLength(sequence), 0);
+            sequence.setBranchPoint(nearest == null ? 0 : nearest.sharedLength(sequence));
+        }
         SequenceState match =
-                prefixCache.longestMatch(others, other -> other.sharedLength(sequence), sequence.prefilledLength());
+                prefixCache.longestMatch(others, other -> other.reusableLength(sequence), sequence.prefilledLength());
         if (match != null) {
-            int end = match.sharedLength(sequence);
+            int end = match.reusableLength(sequence);
             decoder.copyCachePrefix(match.cache, sequence.cache, end);
             sequence.copyPrefix(match, end, decoder::lastPosition);
         }
@@ -123,11 +134,15 @@ public final class TorchDecoder implements Decoder<SequenceState> {
 
     @Override
     public void finish(SequenceState sequence) {
-        if (sequence.prefilledLength() == 0) {
+        int kept = sequence.cache.reusableLength(sequence.prefilledLength());
+        if (kept == 0) {
             sequence.close();
         } else {
-            sequence.cache.truncate(sequence.prefilledLength());
-            prefixCache.put(sequence, decoder.decoding().cacheBytes(sequence.cache.capacity()));
+            sequence.cache.truncate(kept);
+            DecodingPlan plan = decoder.decoding();
+            prefixCache.put(
+                    sequence,
+                    plan.cacheBytes(sequence.cache.capacity()) + sequence.cache.snapshots() * plan.snapshotBytes(kept));
         }
     }
 

@@ -46,8 +46,14 @@ public final class Kernel {
 
     /** Calls a kernel that returns several tensors; all are owned by {@code scope}. */
     public List<DeviceTensor> callAll(TensorScope scope, DeviceTensor... arguments) {
+        return callAllWithList(scope, List.of(), arguments);
+    }
+
+    /** Like {@link #callAll}, for a kernel whose last parameter is an optional list of tensors. */
+    public List<DeviceTensor> callAllWithList(
+            TensorScope scope, List<DeviceTensor> tensorList, DeviceTensor... arguments) {
         List<DeviceTensor> tensors = new ArrayList<>();
-        for (NDArray result : invoke(List.of(), arguments)) {
+        for (NDArray result : invoke(tensorList, arguments)) {
             tensors.add(scope.own(memory.adopt((PtNDArray) result)));
         }
         return tensors;

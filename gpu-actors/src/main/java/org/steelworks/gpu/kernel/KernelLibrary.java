@@ -30,6 +30,8 @@ public final class KernelLibrary implements AutoCloseable {
             "adamw.ts",
             "arithmetic.ts",
             "attention.ts",
+            "block.ts",
+            "cores.ts",
             "embedding.ts",
             "feed_forward.ts",
             "flash.ts",

@@ -22,7 +22,7 @@ final class DecoderLayer implements Layer {
      * @param sin the rotary sines
      * @param segments the attention segments, or null if each row is a single sequence
      */
-    record PositionInfo(DeviceTensor cos, DeviceTensor sin, DeviceTensor segments) {}
+    record PositionInfo(DeviceTensor cos, DeviceTensor sin, DeviceTensor segments) implements Positions {}
 
     /**
      * The activations that attention saves for its backward pass.
@@ -141,11 +141,11 @@ final class DecoderLayer implements Layer {
     }
 
     @Override
-    public DeviceTensor forwardNoGrad(DeviceVectors weights, int section, DeviceTensor input, PositionInfo positions) {
+    public DeviceTensor forwardNoGrad(DeviceVectors weights, int section, DeviceTensor input, Positions positions) {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor matmulWeights = weightCast.cast(weights.matmul(section), scope);
             DeviceTensor fp32Weights = weights.fp32(section);
-            Attention attention = attention(scope, input, matmulWeights, fp32Weights, positions);
+            Attention attention = attention(scope, input, matmulWeights, fp32Weights, (PositionInfo) positions);
             if (dense) {
                 List<DeviceTensor> results =
                         denseForward.callAll(scope, attention.ffnInput, attention.residual, matmulWeights, dims);
@@ -158,8 +158,8 @@ final class DecoderLayer implements Layer {
     }
 
     @Override
-    public SavedActivations forwardWithGrad(
-            DeviceVectors weights, int section, DeviceTensor input, PositionInfo positions) {
+    public SavedActivations forwardWithGrad(DeviceVectors weights, int section, DeviceTensor input, Positions inputs) {
+        PositionInfo positions = (PositionInfo) inputs;
         SavedTrace trace = new SavedTrace(weights, section, input, positions);
         try {
             return forwardAndSave(trace, weights, section, positions);
@@ -294,21 +294,17 @@ final class DecoderLayer implements Layer {
 
     @Override
     public DeviceTensor forwardWithCache(
-            DeviceVectors weights,
-            int section,
-            DeviceTensor input,
-            PositionInfo positions,
-            List<DeviceTensor> caches,
-            DeviceTensor pasts) {
+            DeviceVectors weights, int section, DeviceTensor input, Positions inputs, KvStore.Arguments cached) {
+        PositionInfo positions = (PositionInfo) inputs;
         try (TensorScope scope = new TensorScope()) {
             return cachedForward.callWithList(
-                    caches,
+                    cached.caches().apply(section - 1),
                     input,
                     weightCast.cast(weights.matmul(section), scope),
                     weights.fp32(section),
                     positions.cos,
                     positions.sin,
-                    pasts,
+                    cached.pastPositions(),
                     dims,
                     eps);
         }

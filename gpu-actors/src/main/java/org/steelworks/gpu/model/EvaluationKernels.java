@@ -33,6 +33,9 @@ public final class EvaluationKernels {
             "words_as_bf16",
             "zero_sum");
 
+    /** What the forward pass of a model with the general block adds. */
+    static final List<String> BLOCK_KERNELS = List.of("block_forward", "final_gain", "scale_in_place", "shared_state");
+
     /** Digests of the kernels that commit c1eb0f9b used for dense and MoE models. */
     private static final Set<String> RELEASED_DIGESTS = Set.of(
             "cbd9e41f29b3ca5e78d06e5736673cb16ef24ce047d7d85f78d21cc466a9722f",
@@ -47,6 +50,9 @@ public final class EvaluationKernels {
                 DecoderLayer.dense(model)
                         ? List.of("dense_forward")
                         : List.of("mixture_matrices", "mixture_forward", "added"));
+        if (model.needsGeneralBlock(model.maxPositions())) {
+            kernels.addAll(BLOCK_KERNELS);
+        }
         return kernels;
     }
 

@@ -39,7 +39,7 @@ public final class FingerprintItems {
                 "kernels",
                 equivalences.name(
                         library.source(),
-                        TrainingKernels.of(model, objective, arithmetic).stream()
+                        TrainingKernels.of(model, objective, arithmetic, length).stream()
                                 .map(library::resolve)
                                 .toList()));
         if (placement == Placement.CUDA && arithmetic.choosesKernels()) {

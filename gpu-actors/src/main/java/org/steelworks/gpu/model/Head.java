@@ -69,6 +69,8 @@ final class Head {
     private final KernelLibrary library;
     private final Kernel norm;
     private final int chunkRows;
+    private final float gainOffset;
+    private final double logitDivisor;
 
     private record CachedLmHead(DeviceVectors weights, RowBlocks lmHead, TensorScope scope) {}
 
@@ -91,6 +93,8 @@ final class Head {
         this.narrow = narrow;
         this.norm = library.kernel("head_norm");
         this.chunkRows = chunkRows(spec.vocabSize(), library, precision);
+        this.gainOffset = spec.blocks().gainOffset();
+        this.logitDivisor = spec.blocks().multipliers().logitDivisor();
     }
 
     /** Converts a tied LM head to bf16 once and caches it until {@link #dropCachedLmHead}. */
@@ -150,8 +154,7 @@ final class Head {
      */
     Result forwardBackward(Pass pass, double lossScale, DeviceVectors target, boolean accumulate) {
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor normWeight = pass.weights.finalNormWeight();
-            List<DeviceTensor> normed = norm.callAll(scope, pass.h, normWeight, eps);
+            List<DeviceTensor> normed = norm.callAll(scope, pass.h, gain(pass.weights, logitDivisor, scope), eps);
             DeviceTensor normedHidden = normed.get(0);
             DeviceTensor gradient =
                     scope.own(library.kernel("head_gradient_rows").call(normedHidden));
@@ -174,14 +177,7 @@ final class Head {
                             lossParameters,
                             narrow)
                     .close());
-            DeviceTensor inputGradient = library.kernel("head_norm_backward")
-                    .call(
-                            gradient,
-                            pass.h,
-                            normed.get(1),
-                            normWeight,
-                            gradBuffers.finalNormWeight(),
-                            library.gradientMode(accumulate));
+            DeviceTensor inputGradient = normBackward(pass, gradient, normed.get(1), gradBuffers, accumulate);
             return new Result(HostCopy.scalar(library, sum), inputGradient);
         }
     }
@@ -265,8 +261,7 @@ final class Head {
             DeviceVectors target,
             boolean accumulate) {
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor normWeight = pass.weights.finalNormWeight();
-            List<DeviceTensor> normed = norm.callAll(scope, pass.h, normWeight, eps);
+            List<DeviceTensor> normed = norm.callAll(scope, pass.h, gain(pass.weights, logitDivisor, scope), eps);
             DeviceTensor normedHidden = normed.get(0);
             divide(normedHidden, objective.temperature());
             RowBlocks lmHead = lmHead(pass.weights, scope);
@@ -299,14 +294,7 @@ final class Head {
                                     narrow)
                             .close());
             divide(gradient, objective.temperature());
-            DeviceTensor inputGradient = library.kernel("head_norm_backward")
-                    .call(
-                            gradient,
-                            pass.h,
-                            normed.get(1),
-                            normWeight,
-                            gradBuffers.finalNormWeight(),
-                            library.gradientMode(accumulate));
+            DeviceTensor inputGradient = normBackward(pass, gradient, normed.get(1), gradBuffers, accumulate);
             return new ObjectiveResult(objectiveResult, inputGradient);
         }
     }
@@ -324,9 +312,9 @@ final class Head {
      * Divides the LM head's input, or its gradient, in place. The head is linear, so that divides the logits, which are
      * far larger.
      */
-    private void divide(DeviceTensor rows, double temperature) {
-        if (temperature != 1) {
-            try (DeviceTensor factor = memory.doubles(1 / temperature)) {
+    private void divide(DeviceTensor rows, double divisor) {
+        if (divisor != 1) {
+            try (DeviceTensor factor = memory.doubles(1 / divisor)) {
                 library.kernel("scale_in_place").call(rows, factor).close();
             }
         }
@@ -429,7 +417,7 @@ final class Head {
                             lmHead.remainingBlocks(),
                             before,
                             hidden,
-                            weights.finalNormWeight(),
+                            gain(weights, logitDivisor, scope),
                             lmHead.first(),
                             targets,
                             topK,
@@ -440,7 +428,33 @@ final class Head {
     }
 
     private DeviceTensor normed(DeviceTensor hidden, DeviceVectors weights, TensorScope scope) {
-        return norm.callAll(scope, hidden, weights.finalNormWeight(), eps).get(0);
+        return norm.callAll(scope, hidden, gain(weights, logitDivisor, scope), eps)
+                .get(0);
+    }
+
+    /** Returns the final norm's gain over a divisor. The head is linear, so that divides the logits. */
+    private DeviceTensor gain(DeviceVectors weights, double divisor, TensorScope scope) {
+        if (gainOffset == 0 && divisor == 1) {
+            return weights.finalNormWeight();
+        }
+        DeviceTensor offsetAndFactor = scope.own(memory.doubles(gainOffset, 1 / divisor));
+        return scope.own(library.kernel("final_gain").call(weights.finalNormWeight(), offsetAndFactor));
+    }
+
+    /** Stores the gradient of the final norm, and returns that of its input. Overwrites {@code gradient}. */
+    private DeviceTensor normBackward(
+            Pass pass, DeviceTensor gradient, DeviceTensor rstd, GradBuffers gradBuffers, boolean accumulate) {
+        try (TensorScope scope = new TensorScope()) {
+            divide(gradient, logitDivisor);
+            return library.kernel("head_norm_backward")
+                    .call(
+                            gradient,
+                            pass.h,
+                            rstd,
+                            gain(pass.weights, 1, scope),
+                            gradBuffers.finalNormWeight(),
+                            library.gradientMode(accumulate));
+        }
     }
 
     private DeviceTensor lossParameters(CausalLmLoss loss, double lossScale) {

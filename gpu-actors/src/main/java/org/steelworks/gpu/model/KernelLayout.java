@@ -1,6 +1,6 @@
 package org.steelworks.gpu.model;
 
-import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.steelworks.core.generation.Arithmetic;
@@ -35,7 +35,8 @@ final class KernelLayout {
                 spec.feedForward().mlp() == MlpKind.SENET ? 1 : 0,
                 upcastToFp32 ? 1 : 0,
                 spec.attention().headSize());
-        LongStream parts = Arrays.stream(LayerPart.values()).mapToLong(table::length);
+        LongStream parts =
+                EnumSet.range(LayerPart.QKV, LayerPart.KEY_GAIN).stream().mapToLong(table::length);
         return LongStream.concat(LongStream.concat(sizes, parts), LongStream.of(arithmetic.readsCacheInPlace() ? 1 : 0))
                 .toArray();
     }
@@ -46,9 +47,9 @@ final class KernelLayout {
         int[] partOfA = {0, 0, 0, 1, 2, 2, 3};
         int firstB = 4;
         long[] sizes = new long[firstB + partOfA.length];
-        List<String> names = LoraSpec.supportedModules(table.spec());
+        List<String> names = LoraSpec.supportedModules(table.spec(), layer, layer + 1);
         for (int i = 0; i < names.size(); i++) {
-            String module = LoraSpec.module(layer, names.get(i));
+            String module = names.get(i);
             if (table.spec().lora().adapts(module)) {
                 sizes[partOfA[i]] += table.find(module + LoraAdapter.A_SUFFIX).length();
                 sizes[firstB + i] = table.find(module + LoraAdapter.B_SUFFIX).length();

@@ -1,6 +1,7 @@
 package org.steelworks.gpu.model;
 
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.TensorScope;
@@ -8,12 +9,23 @@ import org.steelworks.gpu.tensor.TensorScope;
 /** Allocates and owns the device memory of a decoder's {@link KvCache}s. Device thread only. */
 interface KvStore {
     /**
-     * The KV cache inputs of the {@code layer_cached} kernel.
+     * The cache inputs of the kernels {@code layer_cached} and {@code block_forward}.
      *
      * @param pastPositions describes the positions already cached for each sequence
-     * @param caches maps a layer index to its key and value tensors
+     * @param caches maps a layer index to its key and value tensors, or its states
+     * @param replace takes a layer's index and its new states, which the store then owns
      */
-    record Arguments(DeviceTensor pastPositions, IntFunction<List<DeviceTensor>> caches) {}
+    record Arguments(
+            DeviceTensor pastPositions,
+            IntFunction<List<DeviceTensor>> caches,
+            BiConsumer<Integer, List<DeviceTensor>> replace) {
+        /** For kernels that write into the given tensors. */
+        Arguments(DeviceTensor pastPositions, IntFunction<List<DeviceTensor>> caches) {
+            this(pastPositions, caches, (layer, states) -> {
+                throw new IllegalStateException("this store has no replaceable states");
+            });
+        }
+    }
 
     KvCache open(int capacity);
 
@@ -22,6 +34,30 @@ interface KvStore {
 
     /** Whether memory for positions released by one cache can be reused by other caches. */
     boolean reusesFreedPositions();
+
+    /** Whether a cache can return to an earlier position only if it has a snapshot there. */
+    default boolean needsSnapshots() {
+        return false;
+    }
+
+    /** See {@link KvCache#snapshot}. */
+    default void snapshot(KvCache cache) {}
+
+    /** See {@link KvCache#snapshots}. */
+    default int snapshots(KvCache cache) {
+        return 0;
+    }
+
+    /** See {@link KvCache#reusableLength}. {@code end} is at most the cache's length. */
+    default int reusableLength(KvCache cache, int end) {
+        return end;
+    }
+
+    /** Called before a cache's length becomes {@code end}, which is no more than its length. */
+    default void truncate(KvCache cache, int end) {}
+
+    /** Called when all layers have added the positions of a pass. */
+    default void commit(KvCache cache) {}
 
     /** Copies the keys and values at positions {@code [first, end)}. */
     void copy(KvCache from, KvCache to, int first, int end);

@@ -1,6 +1,5 @@
 package org.steelworks.gpu.model;
 
-import java.util.List;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**
@@ -8,6 +7,9 @@ import org.steelworks.gpu.tensor.DeviceTensor;
  * plus one) selects the weights. Device thread only.
  */
 interface Layer {
+    /** The positional inputs of a pass. Their type selects the implementation that computes the pass. */
+    sealed interface Positions permits DecoderLayer.PositionInfo, BlockLayer.Positions {}
+
     /** The saved state of a forward pass. It owns all tensors needed for backward, including the layer's input. */
     interface SavedActivations extends AutoCloseable {
         /** The layer's output. The caller must close it. */
@@ -24,26 +26,17 @@ interface Layer {
     }
 
     /** Runs the forward pass without saving activations. The caller owns the output. */
-    DeviceTensor forwardNoGrad(
-            DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions);
+    DeviceTensor forwardNoGrad(DeviceVectors weights, int section, DeviceTensor input, Positions positions);
 
     /**
      * Runs the forward pass and saves its activations. The caller owns the trace, which takes ownership of
      * {@code input}.
      */
-    SavedActivations forwardWithGrad(
-            DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions);
+    SavedActivations forwardWithGrad(DeviceVectors weights, int section, DeviceTensor input, Positions positions);
 
     /**
-     * Runs the forward pass on new positions and appends their keys and values to the caches.
-     *
-     * @param caches the cache tensors from {@link KvStore#arguments}, which also provides {@code pastPositions}
+     * Runs the forward pass on new positions and adds them to the caches.
      */
     DeviceTensor forwardWithCache(
-            DeviceVectors weights,
-            int section,
-            DeviceTensor input,
-            DecoderLayer.PositionInfo positions,
-            List<DeviceTensor> caches,
-            DeviceTensor pastPositions);
+            DeviceVectors weights, int section, DeviceTensor input, Positions positions, KvStore.Arguments cached);
 }

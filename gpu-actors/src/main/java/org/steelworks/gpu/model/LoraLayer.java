@@ -44,8 +44,8 @@ final class LoraLayer implements Layer {
     }
 
     @Override
-    public DeviceTensor forwardNoGrad(
-            DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions) {
+    public DeviceTensor forwardNoGrad(DeviceVectors weights, int section, DeviceTensor input, Positions inputs) {
+        DecoderLayer.PositionInfo positions = (DecoderLayer.PositionInfo) inputs;
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor matmulWeights = weightCast.cast(weights.matmul(section), scope);
             return scope.release(forward(scope, weights, section, matmulWeights, input, positions)
@@ -82,8 +82,8 @@ final class LoraLayer implements Layer {
     }
 
     @Override
-    public SavedActivations forwardWithGrad(
-            DeviceVectors weights, int section, DeviceTensor input, DecoderLayer.PositionInfo positions) {
+    public SavedActivations forwardWithGrad(DeviceVectors weights, int section, DeviceTensor input, Positions inputs) {
+        DecoderLayer.PositionInfo positions = (DecoderLayer.PositionInfo) inputs;
         TensorScope scope = new TensorScope();
         try {
             scope.own(input);
@@ -133,16 +133,12 @@ final class LoraLayer implements Layer {
 
     @Override
     public DeviceTensor forwardWithCache(
-            DeviceVectors weights,
-            int section,
-            DeviceTensor input,
-            DecoderLayer.PositionInfo positions,
-            List<DeviceTensor> caches,
-            DeviceTensor pastPositions) {
+            DeviceVectors weights, int section, DeviceTensor input, Positions inputs, KvStore.Arguments cached) {
+        DecoderLayer.PositionInfo positions = (DecoderLayer.PositionInfo) inputs;
         try (TensorScope scope = new TensorScope()) {
             return library.kernel("lora_cached")
                     .callWithList(
-                            caches,
+                            cached.caches().apply(section - 1),
                             input,
                             weightCast.cast(weights.matmul(section), scope),
                             weights.fp32(section),
@@ -151,7 +147,7 @@ final class LoraLayer implements Layer {
                             scale,
                             positions.cos(),
                             positions.sin(),
-                            pastPositions,
+                            cached.pastPositions(),
                             dims,
                             eps);
         }

@@ -28,9 +28,12 @@ final class Network implements AutoCloseable {
     /** Null if the model has no adapter. */
     private final LoraLayer loraLayer;
 
+    /** Null if Llama's layer computes all lengths of the model. */
+    private final BlockLayer blockLayer;
+
     private final Arithmetic arithmetic;
     private final DeviceTensor dims;
-    private final RotaryTable rotary;
+    private final PositionInputs positions;
     private final Kernel embeddingForward;
     private final Kernel embeddingBackward;
 
@@ -44,9 +47,14 @@ final class Network implements AutoCloseable {
                 KernelLayout.dims(table.base(), !DeviceFingerprint.hasNativeBf16(memory.placement()), arithmetic)));
         DeviceTensor eps = constants.own(memory.doubles(spec.rmsNormEps()));
         WeightCast weightCast = new WeightCast(library, precision);
-        this.rotary = new RotaryTable(library, spec);
+        this.positions = new PositionInputs(library, spec);
         this.plainLayer = new DecoderLayer(library, weightCast, spec, dims, eps);
-        this.loraLayer = spec.hasLora() ? new LoraLayer(library, weightCast, table, dims, eps, constants) : null;
+        this.loraLayer = spec.hasLora() && !spec.needsGeneralBlock(1)
+                ? new LoraLayer(library, weightCast, table, dims, eps, constants)
+                : null;
+        this.blockLayer = spec.needsGeneralBlock(spec.maxPositions())
+                ? new BlockLayer(library, weightCast, table, dims, constants)
+                : null;
         this.head = new Head(
                 library,
                 weightCast,
@@ -60,7 +68,10 @@ final class Network implements AutoCloseable {
     }
 
     /** Selects the layer implementation. A frozen base without its adapter uses the plain layer. */
-    Layer layer(DeviceVectors weights) {
+    Layer layer(DeviceVectors weights, Layer.Positions inputs) {
+        if (inputs instanceof BlockLayer.Positions) {
+            return blockLayer;
+        }
         return weights.isAdapter() ? loraLayer : plainLayer;
     }
 
@@ -87,41 +98,39 @@ final class Network implements AutoCloseable {
         return scope.own(library.toDevice(batch.targets(), DType.I64, batch.batch(), batch.length()));
     }
 
-    /** Builds the positional inputs for a contiguous range of positions. */
-    DecoderLayer.PositionInfo positionInfo(int from, int to, TensorScope scope) {
-        return new DecoderLayer.PositionInfo(scope.own(rotary.cos(from, to)), scope.own(rotary.sin(from, to)), null);
+    /**
+     * Builds the positional inputs for a contiguous range of positions.
+     *
+     * @param general whether the general block computes the pass
+     */
+    Layer.Positions positionInfo(boolean general, int from, int to, TensorScope scope) {
+        return positions.ofRange(general, from, to, scope);
     }
 
     /** Builds the positional inputs for one position per sequence. */
-    DecoderLayer.PositionInfo positionInfoAt(int[] positions, TensorScope scope) {
-        return positionInfoAt(positions.length, positions, null, scope);
-    }
-
-    private DecoderLayer.PositionInfo positionInfoAt(
-            int rows, int[] positions, DeviceTensor segments, TensorScope scope) {
-        return new DecoderLayer.PositionInfo(
-                scope.own(rotary.cosAt(rows, positions)), scope.own(rotary.sinAt(rows, positions)), segments);
+    Layer.Positions positionInfoAt(boolean general, int[] ids, TensorScope scope) {
+        return positions.ofIds(general, ids.length, ids, new long[0], scope);
     }
 
     /**
      * Builds a batch's positional inputs. Attention is segmented only if needed, since right padding does not affect a
      * causal model.
      */
-    DecoderLayer.PositionInfo positionInfo(MicroBatch batch, TensorScope scope) {
+    Layer.Positions positionInfo(MicroBatch batch, TensorScope scope) {
         RowLayout layout = batch.layout();
+        boolean general = spec.needsGeneralBlock(batch.length());
         boolean nonCausal = mixesPositions();
-        DecoderLayer.PositionInfo plain = positionInfo(0, batch.length(), scope);
-        if (!layout.isPacked() && !(nonCausal && layout.padded())) {
-            return plain;
+        if (layout.isPacked()) {
+            return positions.ofIds(general, batch.batch(), layout.positionIds(), layout.segments(nonCausal), scope);
         }
-        DeviceTensor segments = scope.own(memory.integers(layout.segments(nonCausal)));
-        return layout.isPacked()
-                ? positionInfoAt(batch.batch(), layout.positionIds(), segments, scope)
-                : new DecoderLayer.PositionInfo(plain.cos(), plain.sin(), segments);
+        return nonCausal && layout.padded()
+                ? positions.ofSegmentedRange(batch.length(), layout.segments(true), scope)
+                : positions.ofRange(general, 0, batch.length(), scope);
     }
 
-    private DecoderLayer.PositionInfo positionInfo(SharedPrompts shared, MicroBatch batch, TensorScope scope) {
-        return positionInfoAt(1, shared.positionIds(batch), scope.own(memory.integers(shared.segments())), scope);
+    private Layer.Positions positionInfo(SharedPrompts shared, MicroBatch batch, TensorScope scope) {
+        return positions.ofIds(
+                spec.needsGeneralBlock(batch.length()), 1, shared.positionIds(batch), shared.segments(), scope);
     }
 
     /**
@@ -130,7 +139,7 @@ final class Network implements AutoCloseable {
      * @param batch the input of the layers
      * @param targetTokens the positions for which the LM head computes logits, or null for all
      */
-    record PreparedBatch(MicroBatch batch, DecoderLayer.PositionInfo positionInfo, TargetTokens targetTokens) {}
+    record PreparedBatch(MicroBatch batch, Layer.Positions positionInfo, TargetTokens targetTokens) {}
 
     /**
      * Lays out a batch so that each group's shared prompt is computed once. Prompts are not shared if the model is not
@@ -191,10 +200,29 @@ final class Network implements AutoCloseable {
 
     DeviceTensor embed(DeviceTensor ids, DeviceVectors weights, TensorScope scope) {
         RowBlocks rows = weights.embedding();
-        return scope.own(embeddingForward.callWithList(rows.remainingBlocks(), ids, rows.first(), dims));
+        DeviceTensor h = scope.own(embeddingForward.callWithList(rows.remainingBlocks(), ids, rows.first(), dims));
+        scaleEmbedded(h);
+        return h;
     }
 
+    /** Applies the embedding's multiplier in place, to the embedded tokens or to their gradient. */
+    private void scaleEmbedded(DeviceTensor rows) {
+        double multiplier = spec.blocks().multipliers().embedding();
+        if (multiplier != 1) {
+            try (DeviceTensor factor = memory.doubles(multiplier)) {
+                library.kernel("scale_in_place").run(rows, factor);
+            }
+        }
+    }
+
+    /** May overwrite {@code gradient}. */
     void embedBackward(DeviceTensor ids, DeviceTensor gradient, DeviceVectors parameterGradients, boolean accumulate) {
+        scaleEmbedded(gradient);
+        if (spec.blocks().paddingRow() >= 0) {
+            try (DeviceTensor row = memory.integers(spec.blocks().paddingRow())) {
+                library.kernel("mask_padding_row").run(gradient, ids, row);
+            }
+        }
         RowBlocks rows = parameterGradients.embedding();
         embeddingBackward
                 .callWithList(
@@ -209,14 +237,15 @@ final class Network implements AutoCloseable {
 
     DeviceTensor hiddenStates(
             MicroBatch batch,
-            DecoderLayer.PositionInfo positionInfo,
+            Layer.Positions positionInfo,
             DeviceVectors weights,
             TensorScope scope,
             Cancellation cancellation) {
         DeviceTensor h = embed(ids(batch, scope), weights, scope);
         for (int section = 1; section <= spec.layers(); section++) {
             cancellation.check("layer " + (section - 1));
-            DeviceTensor next = scope.own(layer(weights).forwardNoGrad(weights, section, h, positionInfo));
+            DeviceTensor next =
+                    scope.own(layer(weights, positionInfo).forwardNoGrad(weights, section, h, positionInfo));
             h.close();
             h = next;
         }

@@ -9,12 +9,13 @@ import org.steelworks.core.spec.RopeSpec;
 public final class RotaryFrequencies {
     private RotaryFrequencies() {}
 
-    /** One frequency for each of the {@code headSize / 2} pairs. */
+    /** One frequency for each pair within the head's {@link RopeSpec#rotarySize}. */
     public static float[] of(RopeSpec rope, int headSize) {
+        int rotarySize = rope.rotarySize(headSize);
         float factor = (float) rope.factor();
-        float[] frequencies = new float[headSize / 2];
+        float[] frequencies = new float[rotarySize / 2];
         for (int pair = 0; pair < frequencies.length; pair++) {
-            float exponent = (float) (2 * pair) / headSize;
+            float exponent = (float) (2 * pair) / rotarySize;
             float period = (float) StrictMath.pow(rope.theta(), exponent);
             float unscaled = 1.0f / period;
             frequencies[pair] = switch (rope.scaling()) {
@@ -25,9 +26,11 @@ public final class RotaryFrequencies {
                     yield (1 - unscaledWeight) * unscaled / factor + unscaledWeight * unscaled;
                 }
                 case YARN -> {
-                    float unscaledWeight = yarnWeight(rope, headSize, pair);
+                    float unscaledWeight = yarnWeight(rope, rotarySize, pair);
                     yield 1.0f / (factor * period) * (1 - unscaledWeight) + unscaled * unscaledWeight;
                 }
+                case LONGROPE -> 1.0f / (rope.shortFactors().get(pair).floatValue() * period);
+                case PROPORTIONAL -> pair < (int) (rope.rotaryFraction() * headSize / 2) ? unscaled / factor : 0;
             };
         }
         return frequencies;

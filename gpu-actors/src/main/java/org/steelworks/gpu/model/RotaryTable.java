@@ -3,13 +3,14 @@ package org.steelworks.gpu.model;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.RopeSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**
- * The cosines and sines of the rotary embedding, fp32 [positions, head size], with equal halves. The table grows on
+ * The cosines and sines of the rotary embedding, fp32 [positions, rotary size], with equal halves. The table grows on
  * demand.
  *
  * <p>Each angle is position x {@linkplain RotaryFrequencies frequency}, rounded to fp32 as in Steel-LLM.
@@ -19,7 +20,7 @@ final class RotaryTable {
     private static final int GROWTH_STEP = 256;
 
     private final KernelLibrary library;
-    private final int headSize;
+    private final int width;
     private final float[] frequencies;
     private final float attentionFactor;
     private final String maxPositionsKey;
@@ -28,11 +29,11 @@ final class RotaryTable {
     private ByteBuffer sin = AlignedBuffers.allocate(0);
     private int cachedPositions;
 
-    RotaryTable(KernelLibrary library, ModelSpec spec) {
+    RotaryTable(KernelLibrary library, ModelSpec spec, RopeSpec rope) {
         this.library = library;
-        this.headSize = spec.attention().headSize();
-        this.frequencies = RotaryFrequencies.of(spec.rope(), headSize);
-        this.attentionFactor = (float) spec.rope().attentionFactor();
+        this.width = rope.rotarySize(spec.attention().headSize());
+        this.frequencies = RotaryFrequencies.of(rope, spec.attention().headSize());
+        this.attentionFactor = (float) rope.attentionFactor();
         this.maxPositionsKey = spec.maxPositionsKey();
         this.maxPositions = spec.maxPositions();
     }
@@ -50,7 +51,7 @@ final class RotaryTable {
     }
 
     /**
-     * Returns the cosines for explicit position ids, with shape [rows, sequence length, head size]. The caller owns the
+     * Returns the cosines for explicit position ids, with shape [rows, sequence length, rotary size]. The caller owns the
      * tensor.
      */
     DeviceTensor cosAt(int rows, int... positionIds) {
@@ -58,7 +59,7 @@ final class RotaryTable {
     }
 
     /**
-     * Returns the sines for explicit position ids, with shape [rows, sequence length, head size]. The caller owns the
+     * Returns the sines for explicit position ids, with shape [rows, sequence length, rotary size]. The caller owns the
      * tensor.
      */
     DeviceTensor sinAt(int rows, int... positionIds) {
@@ -68,18 +69,18 @@ final class RotaryTable {
     private DeviceTensor gather(boolean cosines, int count, int... positionIds) {
         ensureCapacity(Arrays.stream(positionIds).max().orElse(0) + 1);
         ByteBuffer table = cosines ? cos : sin;
-        int rowBytes = headSize * Float.BYTES;
-        ByteBuffer rows = AlignedBuffers.allocate(DType.F32, (long) positionIds.length * headSize);
+        int rowBytes = width * Float.BYTES;
+        ByteBuffer rows = AlignedBuffers.allocate(DType.F32, (long) positionIds.length * width);
         for (int i = 0; i < positionIds.length; i++) {
             rows.put(i * rowBytes, table, positionIds[i] * rowBytes, rowBytes);
         }
-        return library.toDevice(rows, DType.F32, count, positionIds.length / count, headSize);
+        return library.toDevice(rows, DType.F32, count, positionIds.length / count, width);
     }
 
     private DeviceTensor view(ByteBuffer table, int from, int to) {
-        int rowBytes = headSize * Float.BYTES;
+        int rowBytes = width * Float.BYTES;
         ByteBuffer slice = table.slice(from * rowBytes, (to - from) * rowBytes).order(table.order());
-        return library.toDevice(slice, DType.F32, to - from, headSize);
+        return library.toDevice(slice, DType.F32, to - from, width);
     }
 
     private void ensureCapacity(int needed) {
@@ -91,9 +92,9 @@ final class RotaryTable {
             return;
         }
         int count = Math.min(maxPositions, (needed + GROWTH_STEP - 1) / GROWTH_STEP * GROWTH_STEP);
-        cos = AlignedBuffers.allocate(DType.F32, (long) count * headSize);
-        sin = AlignedBuffers.allocate(DType.F32, (long) count * headSize);
-        for (int k = 0; k < headSize / 2; k++) {
+        cos = AlignedBuffers.allocate(DType.F32, (long) count * width);
+        sin = AlignedBuffers.allocate(DType.F32, (long) count * width);
+        for (int k = 0; k < width / 2; k++) {
             for (int position = 0; position < count; position++) {
                 float angle = position * frequencies[k];
                 put(cos, position, k, (float) StrictMath.cos(angle) * attentionFactor);
@@ -104,8 +105,8 @@ final class RotaryTable {
     }
 
     private void put(ByteBuffer table, int position, int k, float value) {
-        int first = (position * headSize + k) * Float.BYTES;
+        int first = (position * width + k) * Float.BYTES;
         table.putFloat(first, value);
-        table.putFloat(first + headSize / 2 * Float.BYTES, value);
+        table.putFloat(first + width / 2 * Float.BYTES, value);
     }
 }

@@ -54,6 +54,19 @@ public final class SteelDecoder implements AutoCloseable {
     /** Creates a decoder with a specific numerics version, to reproduce an existing run. */
     public SteelDecoder(
             KernelLibrary library, ParameterTable table, TrainSpec.Precision precision, Arithmetic arithmetic) {
+        this(library, table, precision, arithmetic, table.spec().maxPositions());
+    }
+
+    /**
+     * Creates a decoder whose caches have at most {@code cachedPositions}. That number selects the kernels of
+     * generation for a model with a window.
+     */
+    public SteelDecoder(
+            KernelLibrary library,
+            ParameterTable table,
+            TrainSpec.Precision precision,
+            Arithmetic arithmetic,
+            int cachedPositions) {
         if (library.memory().placement() == Placement.CUDA) {
             CudaSupportRule.unsupportedReason(table.spec().attention().headSize(), precision, CudaDriver.capability())
                     .ifPresent(reason -> {
@@ -62,10 +75,14 @@ public final class SteelDecoder implements AutoCloseable {
         }
         this.network = new Network(library, table, precision, arithmetic);
         TrainSpec.Device device = placement() == Placement.CUDA ? TrainSpec.Device.CUDA : TrainSpec.Device.CPU;
-        this.decoding = new DecodingPlan(table.spec(), device, precision);
-        this.kvStore = decoding.usesKvPool()
-                ? new KvPool(library, decoding, network.head::dropCachedLmHead)
-                : new SeparateCaches(library, table.spec());
+        this.decoding = new DecodingPlan(table.spec(), device, precision, cachedPositions);
+        if (decoding.usesGeneralBlock()) {
+            this.kvStore = new StateCaches(library, table.spec());
+        } else if (decoding.usesKvPool()) {
+            this.kvStore = new KvPool(library, decoding, network.head::dropCachedLmHead);
+        } else {
+            this.kvStore = new SeparateCaches(library, table.spec());
+        }
     }
 
     public DecodingPlan decoding() {
@@ -269,7 +286,16 @@ public final class SteelDecoder implements AutoCloseable {
 
     /** Allocates an empty KV cache for a sequence of at most {@code capacity} positions. The caller closes it. */
     public KvCache cache(int capacity) {
+        if (network.spec.needsGeneralBlock(capacity) && !decoding.usesGeneralBlock()) {
+            throw new IllegalArgumentException("a decoder for " + decoding.positions() + " positions cannot cache "
+                    + capacity + ", because they exceed the model's window");
+        }
         return kvStore.open(capacity);
+    }
+
+    /** Whether caches need {@linkplain KvCache#snapshot snapshots} for the reuse of a prefix. */
+    public boolean needsSnapshots() {
+        return kvStore.needsSnapshots();
     }
 
     /**
@@ -280,7 +306,7 @@ public final class SteelDecoder implements AutoCloseable {
         kvStore.reserve(positions);
     }
 
-    /** Copies the cached positions up to {@code end} from a sequence with the same prefix. */
+    /** Copies the cached positions up to {@code end} from a sequence with the same prefix. It must be {@linkplain KvCache#reusableLength reusable}. */
     public void copyCachePrefix(KvCache from, KvCache to, int end) {
         int first = to.length();
         if (end < first || end > from.length() || end > to.capacity()) {
@@ -300,7 +326,7 @@ public final class SteelDecoder implements AutoCloseable {
                     ids,
                     weights,
                     List.of(cache),
-                    network.positionInfo(pastLength, pastLength + ids.length, scope),
+                    network.positionInfo(decoding.usesGeneralBlock(), pastLength, pastLength + ids.length, scope),
                     1,
                     new Cancellation(cancelled));
         }
@@ -334,7 +360,7 @@ public final class SteelDecoder implements AutoCloseable {
                         Arrays.copyOf(ids, rows),
                         weights,
                         caches,
-                        network.positionInfoAt(positions, scope),
+                        network.positionInfoAt(decoding.usesGeneralBlock(), positions, scope),
                         rows,
                         cancellation)) {
             nextTokenLogits(h, weights, out, cancellation);
@@ -345,7 +371,7 @@ public final class SteelDecoder implements AutoCloseable {
             int[] ids,
             DeviceVectors weights,
             List<KvCache> caches,
-            DecoderLayer.PositionInfo positionInfo,
+            Layer.Positions positionInfo,
             int rows,
             Cancellation cancellation) {
         long[] longs = Arrays.stream(ids).asLongStream().toArray();
@@ -360,9 +386,8 @@ public final class SteelDecoder implements AutoCloseable {
             DeviceTensor h = network.embed(network.ids(batch, scope), weights, scope);
             for (int section = 1; section <= network.spec.layers(); section++) {
                 cancellation.check("layer " + (section - 1));
-                List<DeviceTensor> layerCaches = cached.caches().apply(section - 1);
-                DeviceTensor next = scope.own(network.layer(weights)
-                        .forwardWithCache(weights, section, h, positionInfo, layerCaches, cached.pastPositions()));
+                DeviceTensor next = scope.own(network.layer(weights, positionInfo)
+                        .forwardWithCache(weights, section, h, positionInfo, cached));
                 h.close();
                 h = next;
             }

@@ -36,9 +36,14 @@ public final class TrainingKernels {
      * Returns the names of the top-level kernels. Functions that they call are not listed.
      *
      * @param objective null for pretraining
+     * @param positions the length of the run's longest sequence
      */
-    public static List<String> of(ModelSpec model, ObjectiveSpec objective, Arithmetic arithmetic) {
+    public static List<String> of(ModelSpec model, ObjectiveSpec objective, Arithmetic arithmetic, int positions) {
         List<String> kernels = new ArrayList<>(COMMON_KERNELS);
+        if (model.needsGeneralBlock(positions)) {
+            kernels.addAll(EvaluationKernels.BLOCK_KERNELS);
+            kernels.addAll(List.of("block_backward", "mask_padding_row"));
+        }
         kernels.addAll(
                 DecoderLayer.dense(model)
                         ? List.of("dense_forward", "dense_backward")

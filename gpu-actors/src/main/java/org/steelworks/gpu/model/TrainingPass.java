@@ -98,7 +98,7 @@ final class TrainingPass implements AutoCloseable {
     }
 
     private MicroBatchLoss run(
-            MicroBatch batch, DecoderLayer.PositionInfo positions, SectionListener listener, HeadStep headStep) {
+            MicroBatch batch, Layer.Positions positions, SectionListener listener, HeadStep headStep) {
         DeviceTensor ids = network.ids(batch, scope);
         DeviceTensor h = forward(ids, positions, listener);
         loadSection(network.spec.layers() + 1, listener);
@@ -117,7 +117,7 @@ final class TrainingPass implements AutoCloseable {
         return headResult.loss();
     }
 
-    private DeviceTensor forward(DeviceTensor ids, DecoderLayer.PositionInfo positions, SectionListener listener) {
+    private DeviceTensor forward(DeviceTensor ids, Layer.Positions positions, SectionListener listener) {
         loadSection(0, listener);
         DeviceTensor h = network.embed(ids, weights, scope);
         for (int section = 1; section <= network.spec.layers(); section++) {
@@ -125,14 +125,14 @@ final class TrainingPass implements AutoCloseable {
             loadSection(section, listener);
             if (section < network.firstTrainedSection()) {
                 try (DeviceTensor input = h) {
-                    h = scope.own(network.layer(weights).forwardNoGrad(weights, section, input, positions));
+                    h = scope.own(network.layer(weights, positions).forwardNoGrad(weights, section, input, positions));
                 }
             } else if (section <= recomputeLayers) {
                 savedLayers.push(new SavedLayer(h, null));
-                h = scope.own(network.layer(weights).forwardNoGrad(weights, section, h, positions));
+                h = scope.own(network.layer(weights, positions).forwardNoGrad(weights, section, h, positions));
             } else {
                 Layer.SavedActivations activations =
-                        network.layer(weights).forwardWithGrad(weights, section, h, positions);
+                        network.layer(weights, positions).forwardWithGrad(weights, section, h, positions);
                 savedLayers.push(new SavedLayer(null, activations));
                 h = scope.own(activations.out());
             }
@@ -146,8 +146,7 @@ final class TrainingPass implements AutoCloseable {
         weights.load(section);
     }
 
-    private DeviceTensor backward(
-            DeviceTensor headGradient, DecoderLayer.PositionInfo positions, SectionListener listener) {
+    private DeviceTensor backward(DeviceTensor headGradient, Layer.Positions positions, SectionListener listener) {
         DeviceTensor gradient = headGradient;
         for (int section = network.spec.layers(); section >= 1; section--) {
             cancellation.check("gradient of layer " + (section - 1));
@@ -158,7 +157,7 @@ final class TrainingPass implements AutoCloseable {
             SavedLayer layer = savedLayers.pop();
             Layer.SavedActivations activations = layer.activations != null
                     ? layer.activations
-                    : network.layer(weights).forwardWithGrad(weights, section, layer.input, positions);
+                    : network.layer(weights, positions).forwardWithGrad(weights, section, layer.input, positions);
             try (activations) {
                 if (layer.activations == null) {
                     activations.out().close();

@@ -1,14 +1,21 @@
 package org.steelworks.gpu.plan;
 
+import java.util.stream.IntStream;
+import org.steelworks.core.spec.BlockSpec;
+import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
  * Describes the libtorch backend's KV cache layout, and estimates the memory that generation needs besides the weights.
+ *
+ * @param positions the length of the longest sequence
  */
-public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.Precision precision) {
+public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.Precision precision, int positions) {
     /** The number of prompt tokens that a GPU prefills in one pass. */
     public static final int GPU_PREFILL_CHUNK = 1024;
+
+    private static final int CPU_PREFILL_CHUNK = 128;
 
     /** The number of logit rows materialized at a time when a GPU scores a prompt. See {@code head_alternatives}. */
     private static final int SCORED_ROWS = 256;
@@ -16,22 +23,69 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
     private static final int MAX_FLASH_HEAD_SIZE = 256;
     private static final long MAX_SPARE_BYTES = 256L << 20;
 
+    /** A plan for sequences of any length that the model supports. */
+    public DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.Precision precision) {
+        this(model, device, precision, model.maxPositions());
+    }
+
+    /** Whether the general block generates. Each sequence then has its own states, which grow with each token. */
+    public boolean usesGeneralBlock() {
+        return model.needsGeneralBlock(positions);
+    }
+
     /**
      * Whether all sequences share one bf16 KV cache pool and one attention call. Otherwise each has its own fp32 cache.
      */
     public boolean usesKvPool() {
         return device == TrainSpec.Device.CUDA
+                && !usesGeneralBlock()
                 && isMixedPrecision()
                 && model.attention().headSize() <= MAX_FLASH_HEAD_SIZE;
     }
 
-    /** The size of the keys and values for the given number of positions, over all layers. */
-    public long cacheBytes(long positions) {
-        return 2
-                * positions
-                * model.layers()
-                * model.attention().kvWidth()
-                * (usesKvPool() ? Short.BYTES : Float.BYTES);
+    /**
+     * The size of what all layers remember of a sequence of this length. Without the general block, that is also the
+     * size for several sequences with this total length.
+     */
+    public long cacheBytes(long length) {
+        long fullLayers = IntStream.range(0, model.layers())
+                .filter(layer -> !usesGeneralBlock() || model.layerType(layer) == LayerType.FULL_ATTENTION)
+                .count();
+        return fullLayers * length * keyValueBytes() + snapshotBytes(length);
+    }
+
+    /** The size of the states of the layers that forget, after a sequence of this length. */
+    public long snapshotBytes(long length) {
+        return usesGeneralBlock()
+                ? IntStream.range(0, model.layers())
+                        .mapToLong(layer -> stateBytes(layer, length))
+                        .sum()
+                : 0;
+    }
+
+    private long stateBytes(int layer, long length) {
+        long tail = model.blocks().convTaps() - 1L;
+        return switch (model.layerType(layer)) {
+            case FULL_ATTENTION -> 0;
+            // The kept keys are a view that also holds the other keys of the last chunk.
+            case SLIDING_ATTENTION -> Math.min(length, (long) model.windowOf(layer) + prefillChunk()) * keyValueBytes();
+            case CONV -> tail * model.hiddenSize() * Float.BYTES;
+            case LINEAR_ATTENTION -> {
+                BlockSpec.DeltaRule rule = model.blocks().deltaRule();
+                yield (tail * rule.channels() + rule.valueWidth() * rule.keySize()) * Float.BYTES;
+            }
+        };
+    }
+
+    /** The largest number of prompt tokens in one pass. */
+    public int prefillChunk() {
+        return device == TrainSpec.Device.CUDA ? GPU_PREFILL_CHUNK : CPU_PREFILL_CHUNK;
+    }
+
+    /** The size of one position's keys and values in one layer. */
+    private long keyValueBytes() {
+        boolean narrow = usesKvPool() || (usesGeneralBlock() && device == TrainSpec.Device.CUDA && isMixedPrecision());
+        return 2 * model.attention().kvWidth() * (narrow ? Short.BYTES : Float.BYTES);
     }
 
     /** Returns the extra positions to allocate when the pool grows to {@code needed}, which makes reallocation rare. */

@@ -152,7 +152,7 @@ public record ThroughputPlan(
         double forwardBackwardSeconds = tokenScale
                         * (computed.layers() * fixedSeconds + computed.head() * secondsPerVocabRow * model.vocabSize())
                 + layerScale * layerSeconds * model.layers();
-        int frozenLayers = model.hasLora() ? model.lora().frozenLayers(model.layers()) : 0;
+        int frozenLayers = model.hasLora() ? model.lora().frozenLayers(model) : 0;
         double skippedBackwardSeconds = layerScale * layerSeconds * frozenLayers * LORA_BACKWARD_FRACTION;
         double recomputeSeconds =
                 layerScale * layerSeconds * Math.min(train.recomputeLayers(), model.layers()) * FORWARD_FRACTION;

@@ -196,7 +196,7 @@ public final class RunDevice implements AutoCloseable {
         this.roots = new RootMemory(buckets, reduceDtype, pinnedMemory.pinning(gradients));
         this.reduced = new ReducedMemory(buckets, roots, gradients);
         this.pins = new SnapshotPins(memory, SNAPSHOT_POOL_FRACTION);
-        this.decoder = new SteelDecoder(compute, table, train.precision(), setup.arithmetic());
+        this.decoder = new SteelDecoder(compute, table, train.precision(), setup.arithmetic(), setup.sequenceLength());
         this.weights = decoder.bindWithoutLoading(memory.computeWeights());
         this.rewardFunction = rewardFunction;
         this.reference =

@@ -81,6 +81,16 @@ public class ModelFamiliesGoldenTest {
                         .hasSizeGreaterThan(splitTable.parameters().size());
                 new Case(testCase.getKey() + " in blocks", splitTable, testCase.getValue(), goldenValues, precision)
                         .check(library);
+                if (!spec.needsGeneralBlock(SEQUENCE_LENGTH)) {
+                    ParameterTable general = ParameterTable.of(TinyModels.onGeneralBlock(spec));
+                    new Case(
+                                    testCase.getKey() + " on the general block",
+                                    general,
+                                    testCase.getValue(),
+                                    goldenValues,
+                                    precision)
+                            .check(library);
+                }
             }
         });
         return families;

@@ -145,7 +145,7 @@ class PackedRowsTest {
         try (Network network =
                         new Network(library, TinyModels.table(variant), TrainSpec.Precision.FP32, Arithmetic.NEWEST);
                 TensorScope scope = new TensorScope()) {
-            return network.positionInfo(batch, scope).segments() != null;
+            return ((DecoderLayer.PositionInfo) network.positionInfo(batch, scope)).segments() != null;
         }
     }
 }

@@ -204,8 +204,8 @@ class KernelCompatibilityTest {
     }
 
     private static KernelSource fingerprintedKernels(RunSetup setup) {
-        List<String> kernels =
-                new ArrayList<>(TrainingKernels.of(setup.model(), setup.objective(), setup.arithmetic()));
+        List<String> kernels = new ArrayList<>(
+                TrainingKernels.of(setup.model(), setup.objective(), setup.arithmetic(), setup.sequenceLength()));
         kernels.add("cpu_capability");
         KernelSource all = KernelLibrary.kernelSource();
         // callees must be defined first, and they have fewer transitive callees than their callers

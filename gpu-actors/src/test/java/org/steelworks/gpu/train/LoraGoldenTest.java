@@ -110,7 +110,8 @@ public class LoraGoldenTest {
                     .getValue();
             FlatVectors lowRank = gradient(library, base, adapter, batch, TrainSpec.Precision.FP32, 0)
                     .getValue();
-            for (String name : LoraSpec.ATTENTION_MODULES) {
+            for (String name :
+                    List.of("self_attn.q_proj", "self_attn.k_proj", "self_attn.v_proj", "self_attn.o_proj")) {
                 String module = LoraSpec.module(0, name);
                 float[] a = values(adapter, module + LoraAdapter.A_SUFFIX);
                 float[] g = values(full, module + ".weight");

@@ -101,6 +101,7 @@ final class RopeConfig {
             case LINEAR -> RopeSpec.linear(theta, required(keys, FACTOR, scaling));
             case LLAMA3 -> llama3(keys, theta, maxPositions);
             case YARN -> yarn(keys, theta, maxPositions);
+            case LONGROPE, PROPORTIONAL -> throw keys.invalid(typeKey, SUPPORTED);
         };
     }
 

@@ -3,9 +3,10 @@ package org.steelworks.core.model;
 /**
  * The parameter groups of a decoder layer, in the order in which they are stored in the layer's two flat vectors. A
  * group that a model lacks has length 0, so each group has the same index in every model. {@code kernels/layout.ts}
- * lists the same order.
+ * lists the same order, up to {@link #KEY_GAIN}. Only the general block has the later ones.
  */
 public enum LayerPart {
+    /** The input projections of the mixer, which are query, key and value in an attention layer. */
     QKV(VectorKind.MATMUL),
     QKV_BIAS(VectorKind.MATMUL),
     OUTPUT(VectorKind.MATMUL),
@@ -26,7 +27,11 @@ public enum LayerPart {
     PHI(VectorKind.FP32),
     PHI_SCALE(VectorKind.FP32),
     QUERY_GAIN(VectorKind.FP32),
-    KEY_GAIN(VectorKind.FP32);
+    KEY_GAIN(VectorKind.FP32),
+    /** The parameters of a convolution or the delta rule. */
+    CORE(VectorKind.FP32),
+    MIXER_OUTPUT_GAIN(VectorKind.FP32),
+    MLP_OUTPUT_GAIN(VectorKind.FP32);
 
     private final VectorKind kind;
 

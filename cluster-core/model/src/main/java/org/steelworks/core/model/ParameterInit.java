@@ -28,8 +28,12 @@ public final class ParameterInit {
             return;
         }
         long key = key(seed, parameter.name());
+        long width = init.zeroRow() < 0 ? 0 : parameter.shape().extent(1);
+        long firstZero = init.zeroRow() * width;
         for (long i = startIndex; out.hasRemaining(); i++) {
-            out.put((float) (init.mean() + init.deviation() * (init.uniform() ? uniform(key, i) : normal(key, i))));
+            double drawn = init.mean() + init.deviation() * (init.uniform() ? uniform(key, i) : normal(key, i));
+            boolean zero = i >= firstZero && i < firstZero + width;
+            out.put(zero ? 0 : (float) (init.logarithm() ? StrictMath.log(drawn) : drawn));
         }
     }
 

@@ -5,11 +5,12 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.steelworks.core.spec.AttentionSpec;
+import org.steelworks.core.spec.Block;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ModuleRole;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.Shape;
 
@@ -114,7 +115,10 @@ public final class ParameterTable {
         return byName.get(name);
     }
 
-    /** Returns the number of elements that a part has in each decoder layer, or 0 if the model lacks it. */
+    /**
+     * Returns the number of elements that a part has in each decoder layer, or 0 if the model lacks it. Only for models
+     * whose layers are all alike.
+     */
     public long length(LayerPart part) {
         return partLengths.getOrDefault(part, 0L);
     }
@@ -135,8 +139,7 @@ public final class ParameterTable {
      * minus 1 / sqrt(in_features), and B is zero.
      */
     private void addAdapter(int layer) {
-        List<String> modules = LoraSpec.supportedModules(spec).stream()
-                .map(name -> LoraSpec.module(layer, name))
+        List<String> modules = LoraSpec.supportedModules(spec, layer, layer + 1).stream()
                 .filter(spec.lora()::adapts)
                 .toList();
         int rank = spec.lora().rank();
@@ -160,50 +163,75 @@ public final class ParameterTable {
                 VectorKind.FP32,
                 "model.embed_tokens.weight",
                 Shape.of(spec.vocabSize(), spec.hiddenSize()),
-                linearInit());
+                linearInit().withZeroRow(spec.blocks().paddingRow()));
         section.close();
     }
 
     private void addLayer(int layer) {
-        String prefix = "model.layers." + layer + ".";
-        Shape normShape = Shape.of(spec.hiddenSize());
+        String prefix = LoraSpec.module(layer, "");
         SectionBuilder section = new SectionBuilder(layer + 1);
-        addAttention(section, prefix + "self_attn.");
-        section.add(LayerPart.INPUT_GAIN, prefix + "input_layernorm.weight", normShape, Parameter.Init.ONE);
-        section.add(
-                LayerPart.POST_ATTENTION_GAIN,
-                prefix + "post_attention_layernorm.weight",
-                normShape,
-                Parameter.Init.ONE);
-        addFeedForward(section, prefix + "mlp.");
-        addMixture(section, prefix + "mlp.");
+        Block mixer = Block.mixer(spec, layer);
+        addTensors(section, prefix, mixer);
+        addLinears(section, prefix, mixer.inputs(), LayerPart.QKV, LayerPart.QKV_BIAS);
+        addLinears(section, prefix, List.of(mixer.output()), LayerPart.OUTPUT, LayerPart.OUTPUT_BIAS);
+        Block mlp = Block.mlp(spec);
+        addTensors(section, prefix, mlp);
+        if (spec.feedForward().isSwiGlu()) {
+            addLinears(section, prefix, mlp.inputs(), LayerPart.MLP_IN, LayerPart.MLP_IN_BIAS);
+            addLinears(section, prefix, List.of(mlp.output()), LayerPart.MLP_OUT, LayerPart.MLP_OUT_BIAS);
+        } else {
+            addFeedForward(section, prefix + "mlp.");
+            addMixture(section, prefix + "mlp.");
+        }
         section.close();
     }
 
-    private void addAttention(SectionBuilder section, String prefix) {
-        AttentionSpec attention = spec.attention();
-        int d = spec.hiddenSize();
-        for (String name : List.of("q_proj", "k_proj", "v_proj")) {
-            long rows = name.equals("q_proj") ? attention.queryWidth() : attention.kvWidth();
-            section.add(LayerPart.QKV, prefix + name + ".weight", Shape.of(rows, d), linearInit());
-            if (attention.bias() != AttentionSpec.Bias.NONE) {
-                section.add(LayerPart.QKV_BIAS, prefix + name + ".bias", Shape.of(rows), Parameter.Init.ZERO);
+    private void addLinears(
+            SectionBuilder section, String prefix, List<Block.Linear> linears, LayerPart weights, LayerPart biases) {
+        for (Block.Linear linear : linears) {
+            String name = prefix + linear.name();
+            section.add(weights, name + ".weight", Shape.of(linear.outFeatures(), linear.inFeatures()), linearInit());
+            if (linear.hasBias()) {
+                section.add(biases, name + ".bias", Shape.of(linear.outFeatures()), Parameter.Init.ZERO);
             }
-        }
-        section.add(LayerPart.OUTPUT, prefix + "o_proj.weight", Shape.of(d, attention.queryWidth()), linearInit());
-        if (attention.bias() == AttentionSpec.Bias.ALL) {
-            section.add(LayerPart.OUTPUT_BIAS, prefix + "o_proj.bias", Shape.of(d), Parameter.Init.ZERO);
-        }
-        if (attention.qkNorm()) {
-            Shape headNormShape = Shape.of(attention.headSize());
-            section.add(LayerPart.QUERY_GAIN, prefix + "q_norm.weight", headNormShape, Parameter.Init.ONE);
-            section.add(LayerPart.KEY_GAIN, prefix + "k_norm.weight", headNormShape, Parameter.Init.ONE);
         }
     }
 
+    /** Adds a block's norms and the parameters of its core. */
+    private void addTensors(SectionBuilder section, String prefix, Block block) {
+        List<Block.Tensor> tensors = new ArrayList<>(block.coreParameters());
+        block.preNorm().ifPresent(tensors::add);
+        block.postNorm().ifPresent(tensors::add);
+        for (Block.Tensor tensor : tensors) {
+            section.add(part(tensor.role()), prefix + tensor.name(), tensor.shape(), init(tensor));
+        }
+    }
+
+    private static LayerPart part(ModuleRole role) {
+        return switch (role) {
+            case MIXER_PRE_NORM -> LayerPart.INPUT_GAIN;
+            case MIXER_POST_NORM -> LayerPart.MIXER_OUTPUT_GAIN;
+            case MLP_PRE_NORM -> LayerPart.POST_ATTENTION_GAIN;
+            case MLP_POST_NORM -> LayerPart.MLP_OUTPUT_GAIN;
+            case QUERY_NORM -> LayerPart.QUERY_GAIN;
+            case KEY_NORM -> LayerPart.KEY_GAIN;
+            default -> LayerPart.CORE;
+        };
+    }
+
+    /** The initialization of transformers. */
+    private Parameter.Init init(Block.Tensor tensor) {
+        return switch (tensor.role()) {
+            case CONV_TAPS, DELTA_TAPS -> tensor.shape().rank() == 1 ? Parameter.Init.ZERO : linearInit();
+            case DELTA_LOG_RATE -> Parameter.Init.logOfUniform(0.01, 16);
+            case DELTA_STEP_BIAS, DELTA_NORM -> Parameter.Init.ONE;
+            default -> gainInit();
+        };
+    }
+
     /**
-     * Stores the corresponding matrices of all experts next to each other, so that one plain or batched matmul computes
-     * them all.
+     * Adds one of Steel-LLM's variants of the MLP. The corresponding matrices of all experts are next to each other, so
+     * that one plain or batched matmul computes them all.
      */
     private void addFeedForward(SectionBuilder section, String prefix) {
         int d = spec.hiddenSize();
@@ -220,13 +248,6 @@ public final class ParameterTable {
             addPerExpert(section, LayerPart.MLP_OUT, prefix, "gate_down_proj.weight", Shape.of(d, intermediateSize));
         }
         addPerExpert(section, LayerPart.MLP_OUT, prefix, "down_proj.weight", Shape.of(d, intermediateSize));
-        if (spec.feedForward().bias()) {
-            section.add(
-                    LayerPart.MLP_IN_BIAS, prefix + "gate_proj.bias", Shape.of(intermediateSize), Parameter.Init.ZERO);
-            section.add(
-                    LayerPart.MLP_IN_BIAS, prefix + "up_proj.bias", Shape.of(intermediateSize), Parameter.Init.ZERO);
-            section.add(LayerPart.MLP_OUT_BIAS, prefix + "down_proj.bias", Shape.of(d), Parameter.Init.ZERO);
-        }
     }
 
     private void addPerExpert(SectionBuilder section, LayerPart part, String prefix, String name, Shape shape) {
@@ -276,12 +297,16 @@ public final class ParameterTable {
             section.add(
                     VectorKind.MATMUL, "lm_head.weight", Shape.of(spec.vocabSize(), spec.hiddenSize()), linearInit());
         }
-        section.add(VectorKind.FP32, "model.norm.weight", Shape.of(spec.hiddenSize()), Parameter.Init.ONE);
+        section.add(VectorKind.FP32, spec.finalNormWeight(), Shape.of(spec.hiddenSize()), gainInit());
         section.close();
     }
 
     private Parameter.Init linearInit() {
         return new Parameter.Init(0, spec.initializerRange());
+    }
+
+    private Parameter.Init gainInit() {
+        return new Parameter.Init(1 - spec.blocks().gainOffset(), 0);
     }
 
     /** Collects one section's parameters by kind, then lays its vectors out. */

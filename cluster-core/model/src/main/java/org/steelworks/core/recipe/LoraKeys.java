@@ -3,7 +3,6 @@ package org.steelworks.core.recipe;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.LoraSpec;
@@ -79,7 +78,7 @@ final class LoraKeys {
         }
         LoraSpec allLinear = LoraSpec.allLinear(base, rank, values.getDouble(ALPHA));
         List<String> targets = new ArrayList<>();
-        List<String> modules = modules(base, 0);
+        List<String> modules = LoraSpec.supportedModules(base, 0, base.layers());
         for (String target : values.list(TARGETS, String.class)) {
             targets.addAll(target.equals(ALL_LINEAR) ? allLinear.targets() : List.of(target));
         }
@@ -89,13 +88,6 @@ final class LoraKeys {
                 .limit(MAX_EXPLAINED_TARGETS)
                 .forEach(target -> reportInvalidTarget(values, base, target, allLinear.targets()));
         return base.withLora(inLastLayers(values, base, new LoraSpec(rank, allLinear.alpha(), targets)));
-    }
-
-    private static List<String> modules(ModelSpec model, int firstLayer) {
-        return IntStream.range(firstLayer, model.layers())
-                .boxed()
-                .flatMap(layer -> LoraSpec.supportedModules(model).stream().map(name -> LoraSpec.module(layer, name)))
-                .toList();
     }
 
     /** Applies {@code lora.layers} by giving each remaining target its full name. */
@@ -108,7 +100,7 @@ final class LoraKeys {
         if (layers == 0 || layers >= model.layers()) {
             return lora;
         }
-        List<String> targets = modules(model, model.layers() - layers).stream()
+        List<String> targets = LoraSpec.supportedModules(model, model.layers() - layers, model.layers()).stream()
                 .filter(lora::adapts)
                 .toList();
         if (targets.isEmpty()) {

@@ -154,11 +154,14 @@ final class TrainingSpecs {
 
     /**
      * Caps the default sequence length at the model's context length. Fine-tuning examples vary in length, so a short
-     * context is not an error.
+     * context is not an error. Mistral's default also ends at its window, within which it has faster kernels.
      */
     private static void capAndCheckSequenceLength(RecipeValues values, ModelSpec spec) {
         if (values.get("data.sequence_length") != null) {
             long length = Math.min(values.getLong("data.sequence_length"), spec.maxPositions());
+            if (!spec.needsGeneralBlock(1) && spec.needsGeneralBlock((int) length)) {
+                length = spec.attention().window();
+            }
             values.overrideDefault("data.sequence_length", length);
         }
         checkAgainstModel(values, spec);

@@ -1,14 +1,14 @@
 package org.steelworks.core.spec;
 
 /**
- * The attention configuration, shared by all decoder layers.
+ * The attention configuration, shared by all layers that have attention.
  *
  * @param heads the number of query heads
  * @param kvHeads the number of key/value heads, which must divide {@code heads}
  * @param headSize {@code head_dim}. Multiplied by the number of heads, it may differ from the hidden size
  * @param bias which projections have a bias
  * @param qkNorm whether RMSNorm is applied to each query and key head before RoPE
- * @param window the {@code sliding_window} size, or 0 for full attention
+ * @param window the {@code sliding_window} of the layers that have one, or 0
  */
 public record AttentionSpec(int heads, int kvHeads, int headSize, Bias bias, boolean qkNorm, int window) {
     /** Which projections have a bias. */

@@ -2,7 +2,6 @@ package org.steelworks.core.spec;
 
 import java.util.List;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * A LoRA configuration with PEFT's semantics: each target computes {@code x (W + alpha / rank * B A)^T}, and only A and
@@ -12,14 +11,6 @@ import java.util.stream.Stream;
  *     dot-separated suffix
  */
 public record LoraSpec(int rank, double alpha, List<String> targets) {
-    /** The linear layers of attention, by their names inside a decoder layer. */
-    public static final List<String> ATTENTION_MODULES =
-            List.of("self_attn.q_proj", "self_attn.k_proj", "self_attn.v_proj", "self_attn.o_proj");
-
-    private static final List<String> ALL_MODULES = Stream.concat(
-                    ATTENTION_MODULES.stream(), Stream.of("mlp.gate_proj", "mlp.up_proj", "mlp.down_proj"))
-            .toList();
-
     public LoraSpec {
         ModelSpec.requirePositive("lora.rank", rank);
         targets = targets.stream().distinct().sorted().toList();
@@ -27,18 +18,23 @@ public record LoraSpec(int rank, double alpha, List<String> targets) {
 
     /** Creates a configuration that targets all supported linear layers. */
     public static LoraSpec allLinear(ModelSpec model, int rank, double alpha) {
-        return new LoraSpec(rank, alpha, supportedModules(model)).inEveryLayer();
+        return new LoraSpec(rank, alpha, supportedModules(model, 0, model.layers())).inEveryLayer();
     }
 
     /**
-     * Returns the linear modules of a decoder layer that support LoRA. Steel-LLM's MoE and SENet feed-forward layers do
-     * not.
+     * Returns the full names of the linear modules that support LoRA in the layers {@code [first, end)}, in the order
+     * of their blocks. Steel-LLM's MoE and SENet feed-forward layers do not support it.
      */
-    public static List<String> supportedModules(ModelSpec model) {
-        return model.feedForward().isSwiGlu() ? ALL_MODULES : ATTENTION_MODULES;
+    public static List<String> supportedModules(ModelSpec model, int first, int end) {
+        return IntStream.range(first, end)
+                .boxed()
+                .flatMap(layer -> Block.of(model, layer).stream()
+                        .flatMap(block -> block.linears().stream())
+                        .map(linear -> module(layer, linear.name())))
+                .toList();
     }
 
-    /** The full name of a linear layer in a decoder layer. */
+    /** The full name of a module or parameter in a decoder layer. */
     public static String module(int layer, String name) {
         return "model.layers." + layer + "." + name;
     }
@@ -55,9 +51,10 @@ public record LoraSpec(int rank, double alpha, List<String> targets) {
     }
 
     /** Returns the number of decoder layers below the lowest adapted one. They need no backward pass. */
-    public int frozenLayers(int layers) {
-        return (int) IntStream.range(0, layers)
-                .takeWhile(layer -> ALL_MODULES.stream().noneMatch(name -> adapts(module(layer, name))))
+    public int frozenLayers(ModelSpec model) {
+        return (int) IntStream.range(0, model.layers())
+                .takeWhile(layer ->
+                        supportedModules(model, layer, layer + 1).stream().noneMatch(this::adapts))
                 .count();
     }
 

@@ -2,7 +2,9 @@ package org.steelworks.core.spec;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -18,14 +20,15 @@ import java.util.stream.Stream;
  * @param initializerRange the standard deviation of the initial linear and embedding weights
  * @param rmsNormEps the epsilon added to the mean square in RMSNorm
  * @param tied whether the head shares the embedding's weights
- * @param attention the attention of every layer
- * @param rope the rotary position embedding
+ * @param attention the attention of every layer that has one
+ * @param rope the rotary position embedding; see {@link #ropeOf} for that of a layer
  * @param feedForward the feed-forward block of every layer
  * @param bosId the BOS token id, or -1 if absent
  * @param eosId the EOS token id, or -1 if absent
  * @param padId the padding id of the shards that the model was pretrained on, or -1 if that is not recorded
  * @param otherEndIds further tokens that end a text, which the model inherited from its starting model
  * @param lora the adapter to train while all other weights are frozen, or null to train all weights
+ * @param blocks how the layers differ from Llama's
  */
 public record ModelSpec(
         String family,
@@ -43,7 +46,8 @@ public record ModelSpec(
         int eosId,
         int padId,
         List<Integer> otherEndIds,
-        LoraSpec lora) {
+        LoraSpec lora,
+        BlockSpec blocks) {
 
     /** The default model family. */
     public static final String QWEN2 = "qwen2";
@@ -90,7 +94,8 @@ public record ModelSpec(
                 .feedForward(feedForward)
                 .tokenIds(bosId, eosId)
                 .recordedIds(padId, otherEndIds)
-                .lora(lora);
+                .lora(lora)
+                .blocks(blocks);
     }
 
     /** Whether the token ids were taken from the shards of a run, rather than from a {@code config.json}. */
@@ -136,22 +141,70 @@ public record ModelSpec(
                 .build();
     }
 
-    /**
-     * Returns the maximum supported sequence length. Sliding-window attention is not implemented, so the length is
-     * capped at the window size, up to which the window has no effect.
-     */
-    public int maxPositions() {
-        return attention.window() == 0 ? maxPositionEmbeddings : Math.min(maxPositionEmbeddings, attention.window());
+    public LayerType layerType(int layer) {
+        List<LayerType> types = blocks.layerTypes();
+        if (types.isEmpty()) {
+            return attention.window() == 0 ? LayerType.FULL_ATTENTION : LayerType.SLIDING_ATTENTION;
+        }
+        return types.get(layer % types.size());
+    }
+
+    /** Whether any layer has this type. */
+    public boolean hasLayer(LayerType type) {
+        return IntStream.range(0, layers).anyMatch(layer -> layerType(layer) == type);
+    }
+
+    /** The number of positions that a layer's attention sees, including the query's own, or 0 for all. */
+    public int windowOf(int layer) {
+        return layerType(layer) == LayerType.SLIDING_ATTENTION ? attention.window() : 0;
+    }
+
+    /** The RoPE of a layer, or empty if the layer rotates nothing. */
+    public Optional<RopeSpec> ropeOf(int layer) {
+        LayerType type = layerType(layer);
+        if (!type.isAttention() || blocks.layersWithoutRope().contains(layer)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                type == LayerType.SLIDING_ATTENTION && blocks.slidingRope() != null ? blocks.slidingRope() : rope);
+    }
+
+    /** The factor of the attention scores. */
+    public double attentionScale() {
+        double given = blocks.multipliers().attention();
+        return given == 0 ? 1 / StrictMath.sqrt(attention.headSize()) : given;
     }
 
     /**
-     * Returns the config key that limits {@link #maxPositions}, for error messages. Adds an explanation if the limit is
-     * the sliding window.
+     * Whether sequences of this length need the general block. Otherwise the kernels of Llama's layer compute the
+     * model, because a window has no effect within its length.
      */
+    public boolean needsGeneralBlock(int positions) {
+        return !blocks.equals(BlockSpec.STANDARD)
+                || rope.rotarySize(attention.headSize()) != attention.headSize()
+                || (attention.window() != 0 && positions > attention.window());
+    }
+
+    /** The name of the parameter of the norm before the head. */
+    public String finalNormWeight() {
+        return blocks.name(ModuleRole.FINAL_NORM) + ".weight";
+    }
+
+    /**
+     * Returns the maximum supported sequence length. Beyond its original length, LongRoPE would change the frequencies
+     * of all earlier positions, so the length is capped there.
+     */
+    public int maxPositions() {
+        return rope.scaling() == RopeSpec.Scaling.LONGROPE
+                ? Math.min(maxPositionEmbeddings, rope.originalPositions())
+                : maxPositionEmbeddings;
+    }
+
+    /** Returns the config key that limits {@link #maxPositions}, for error messages. */
     public String maxPositionsKey() {
         return maxPositions() == maxPositionEmbeddings
                 ? "max_position_embeddings"
-                : "sliding_window (sliding-window attention is not supported)";
+                : "original_max_position_embeddings (LongRoPE's long factors are not supported)";
     }
 
     /** Returns whether {@code heads * head_dim} differs from the hidden size. */
@@ -182,6 +235,7 @@ public record ModelSpec(
         private int padId = -1;
         private List<Integer> otherEndIds = List.of();
         private LoraSpec lora;
+        private BlockSpec blocks = BlockSpec.STANDARD;
 
         private Builder() {}
 
@@ -279,6 +333,11 @@ public record ModelSpec(
             return this;
         }
 
+        public Builder blocks(BlockSpec blocks) {
+            this.blocks = blocks;
+            return this;
+        }
+
         /** Throws {@link IllegalArgumentException} with the {@code config.json} key of a value that is not valid. */
         public ModelSpec build() {
             return new ModelSpec(
@@ -298,7 +357,8 @@ public record ModelSpec(
                     eosId,
                     padId,
                     otherEndIds,
-                    lora);
+                    lora,
+                    blocks);
         }
 
         private int defaultHeadDim() {

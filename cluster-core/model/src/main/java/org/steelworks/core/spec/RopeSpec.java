@@ -1,6 +1,7 @@
 package org.steelworks.core.spec;
 
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -16,6 +17,9 @@ import java.util.Map;
  * @param fastTurns {@code high_freq_factor} or {@code beta_fast}. Frequencies with more rotations are not scaled
  * @param attentionFactor the multiplier of the cosine and sine values
  * @param truncate whether YaRN rounds the bounds of its ramp to integer frequency indices
+ * @param rotaryFraction {@code partial_rotary_factor}, the share of a head that is rotated
+ * @param shortFactors LongRoPE's divisor of each frequency, within the original context
+ * @param longFactors LongRoPE's divisors beyond it. They are only passed on to exports
  */
 public record RopeSpec(
         double theta,
@@ -25,14 +29,49 @@ public record RopeSpec(
         double slowTurns,
         double fastTurns,
         double attentionFactor,
-        boolean truncate) {
+        boolean truncate,
+        double rotaryFraction,
+        List<Double> shortFactors,
+        List<Double> longFactors) {
+
+    public RopeSpec {
+        shortFactors = List.copyOf(shortFactors);
+        longFactors = List.copyOf(longFactors);
+    }
+
+    /** Creates a configuration that rotates whole heads, without LongRoPE. */
+    public RopeSpec(
+            double theta,
+            Scaling scaling,
+            double factor,
+            int originalPositions,
+            double slowTurns,
+            double fastTurns,
+            double attentionFactor,
+            boolean truncate) {
+        this(
+                theta,
+                scaling,
+                factor,
+                originalPositions,
+                slowTurns,
+                fastTurns,
+                attentionFactor,
+                truncate,
+                1,
+                List.of(),
+                List.of());
+    }
 
     /** Which frequencies are scaled. */
     public enum Scaling {
         NONE("default"),
         LINEAR("linear"),
         LLAMA3("llama3"),
-        YARN("yarn");
+        YARN("yarn"),
+        LONGROPE("longrope"),
+        /** The frequencies are those of a whole head, but only the first {@code rotaryFraction} of them are not zero. */
+        PROPORTIONAL("proportional");
 
         private final String key;
 
@@ -62,6 +101,27 @@ public record RopeSpec(
         return new RopeSpec(theta, Scaling.LLAMA3, factor, originalPositions, slowTurns, fastTurns, 1, false);
     }
 
+    /** Returns a copy with another {@link #rotaryFraction}. */
+    public RopeSpec withRotaryFraction(double fraction) {
+        return new RopeSpec(
+                theta,
+                scaling,
+                factor,
+                originalPositions,
+                slowTurns,
+                fastTurns,
+                attentionFactor,
+                truncate,
+                fraction,
+                shortFactors,
+                longFactors);
+    }
+
+    /** The number of leading elements of a head that form the rotated pairs. The halves of that range are paired. */
+    public int rotarySize(int headSize) {
+        return scaling == Scaling.PROPORTIONAL ? headSize : (int) (headSize * rotaryFraction);
+    }
+
     /** Returns the {@code rope_scaling} entries with defaults filled in, or an empty map if there is no scaling. */
     public Map<String, Object> scalingConfig() {
         Map<String, Object> keys = new LinkedHashMap<>();
@@ -82,6 +142,12 @@ public record RopeSpec(
             if (!truncate) {
                 keys.put("truncate", false);
             }
+        }
+        if (scaling == Scaling.LONGROPE) {
+            keys.put("original_max_position_embeddings", originalPositions);
+            keys.put("attention_factor", attentionFactor);
+            keys.put("short_factor", shortFactors);
+            keys.put("long_factor", longFactors);
         }
         return keys;
     }

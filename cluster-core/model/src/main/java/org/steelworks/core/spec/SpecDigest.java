@@ -108,6 +108,9 @@ public final class SpecDigest {
         out.put("bos_token_id", m.bosId());
         out.put("eos_token_id", m.eosId());
         addDifferencesFromQwen2(m, out);
+        if (!m.blocks().equals(BlockSpec.STANDARD)) {
+            addBlocks(m.blocks(), out.putObject("blocks"));
+        }
         if (m.hasLora()) {
             ObjectNode lora = out.putObject("lora").put("rank", m.lora().rank());
             lora.put("alpha", exactDecimal(m.lora().alpha()));
@@ -140,13 +143,56 @@ public final class SpecDigest {
         if (m.feedForward().bias()) {
             out.put("mlp_bias", true);
         }
-        m.rope().scalingConfig().forEach((key, value) -> {
+        addRopeScaling(m.rope(), out);
+    }
+
+    private static void addRopeScaling(RopeSpec rope, ObjectNode out) {
+        rope.scalingConfig().forEach((key, value) -> {
             if (value instanceof Number number) {
                 out.put("rope_scaling." + key, exactDecimal(number.doubleValue()));
+            } else if (value instanceof List<?> factors) {
+                ArrayNode array = out.putArray("rope_scaling." + key);
+                factors.forEach(factor -> array.add(exactDecimal((Double) factor)));
             } else {
                 out.put("rope_scaling." + key, value.toString());
             }
         });
+        if (rope.rotaryFraction() != 1) {
+            out.put("partial_rotary_factor", exactDecimal(rope.rotaryFraction()));
+        }
+    }
+
+    private static void addBlocks(BlockSpec b, ObjectNode out) {
+        b.layerTypes().stream().map(Keyed::key).forEach(out.putArray("layer_types")::add);
+        b.layersWithoutRope().forEach(out.putArray("layers_without_rope")::add);
+        b.options().stream().map(Keyed::key).forEach(out.putArray("options")::add);
+        ObjectNode names = out.putObject("names");
+        b.names().forEach((role, name) -> names.put(role.key(), name));
+        out.put("embedding_multiplier", exactDecimal(b.multipliers().embedding()));
+        out.put("residual_multiplier", exactDecimal(b.multipliers().residual()));
+        out.put("attention_multiplier", exactDecimal(b.multipliers().attention()));
+        out.put("logit_divisor", exactDecimal(b.multipliers().logitDivisor()));
+        out.put("conv_taps", b.convTaps());
+        out.put("padding_row", b.paddingRow());
+        if (b.slidingRope() != null) {
+            addRopeScaling(
+                    b.slidingRope(),
+                    out.putObject("sliding_rope")
+                            .put("rope_theta", exactDecimal(b.slidingRope().theta())));
+        }
+        if (b.queryScale() != null) {
+            out.putArray("query_scale")
+                    .add(exactDecimal(b.queryScale().beta()))
+                    .add(b.queryScale().period());
+        }
+        BlockSpec.DeltaRule rule = b.deltaRule();
+        if (rule != null) {
+            out.putArray("delta_rule")
+                    .add(rule.keyHeads())
+                    .add(rule.valueHeads())
+                    .add(rule.keySize())
+                    .add(rule.valueSize());
+        }
     }
 
     private static ObjectNode data(DataSpec data, Map<String, String> digestByPath) {

@@ -36,7 +36,8 @@ class LoraKeysTest {
         LoraSpec lora = lora("rank: 2, targets: [up_proj], layers: 2");
 
         assertThat(lora.targets()).containsExactly("model.layers.10.mlp.up_proj", "model.layers.11.mlp.up_proj");
-        assertThat(lora.frozenLayers(12)).isEqualTo(10);
+        assertThat(lora.frozenLayers(ModelConfigReader.read(CONFIG, "config.json")))
+                .isEqualTo(10);
     }
 
     @Test

@@ -94,7 +94,8 @@ class KernelEquivalencesTest {
             List<String> kernels = TrainingKernels.of(
                     GoldenFiles.spec(variant),
                     RecipeReader.objective(kind, List.of()).withSampleLength(8),
-                    Arithmetic.V1);
+                    Arithmetic.V1,
+                    8);
 
             assertThat(KernelEquivalences.forCpu().name(current, kernels))
                     .as(
@@ -115,7 +116,7 @@ class KernelEquivalencesTest {
         for (String variant : List.of("raw_raw", "softmoe_v3_senet")) {
             ModelSpec base = GoldenFiles.spec(variant);
             ModelSpec model = base.withLora(LoraSpec.allLinear(base, 2, 2));
-            List<String> kernels = TrainingKernels.of(model, objective, Arithmetic.V2.forRun(model, objective));
+            List<String> kernels = TrainingKernels.of(model, objective, Arithmetic.V2.forRun(model, objective), 8);
 
             assertThat(KernelEquivalences.forCpu().name(current, kernels))
                     .as(
@@ -132,7 +133,8 @@ class KernelEquivalencesTest {
                 .family("llama")
                 .feedForward(FeedForwardSpec.swiGlu(24))
                 .build();
-        List<String> kernels = TrainingKernels.of(llama, new ObjectiveSpec(8, new ObjectiveSpec.Sft()), Arithmetic.V1);
+        List<String> kernels =
+                TrainingKernels.of(llama, new ObjectiveSpec(8, new ObjectiveSpec.Sft()), Arithmetic.V1, 8);
 
         assertThat(KernelEquivalences.forCpu().name(KernelLibrary.kernelSource(), kernels))
                 .isEqualTo("04a2e27b96be47758af270eded6d787135b4ef9022a01ab72e76474f337c7a17");

@@ -41,7 +41,8 @@ class ReleasedKernelNamesTest {
                             ? null
                             : RecipeReader.objective(kind, List.of()).withSampleLength(8);
                     for (Arithmetic version : Arithmetic.values()) {
-                        sets.add(new TreeSet<>(TrainingKernels.of(model, objective, version.forRun(model, objective))));
+                        sets.add(new TreeSet<>(
+                                TrainingKernels.of(model, objective, version.forRun(model, objective), 8)));
                     }
                 }
             }

@@ -1,0 +1,208 @@
+package org.steelworks.gpu.model;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.Block;
+import org.steelworks.core.spec.LayerType;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.tensor.DeviceTensor;
+import org.steelworks.gpu.tensor.TensorScope;
+
+/**
+ * A decoder layer that consists of two general blocks, with or without an adapter. Each block takes one kernel call
+ * forward and one backward. See {@code kernels/block.ts}.
+ */
+final class BlockLayer implements Layer {
+    private static final int MIXER = 0;
+    private static final int MLP = 1;
+
+    /** Where the new states begin in the results of {@code block_forward}, after the output and the saved tensors. */
+    private static final int FIRST_STATE = 5;
+
+    /**
+     * The positional inputs of a pass. Those that the model does not use are empty tensors.
+     *
+     * @param spans see {@link Spans}
+     */
+    record Positions(
+            DeviceTensor cos,
+            DeviceTensor sin,
+            DeviceTensor slidingCos,
+            DeviceTensor slidingSin,
+            DeviceTensor queryScale,
+            DeviceTensor spans)
+            implements Layer.Positions {}
+
+    /** A block's forward call. Its backward call begins with the same arguments. */
+    private record Call(List<DeviceTensor> arguments, List<DeviceTensor> results) {
+        DeviceTensor out() {
+            return results.get(0);
+        }
+    }
+
+    private final KernelLibrary library;
+    private final WeightCast weightCast;
+    private final ModelSpec spec;
+    private final DeviceTensor dims;
+    private final DeviceTensor factors;
+    private final DeviceTensor nothing;
+
+    /** The plans of both blocks of each layer. */
+    private final List<List<DeviceTensor>> plans = new ArrayList<>();
+
+    /** @param constants owns the created tensors */
+    BlockLayer(
+            KernelLibrary library,
+            WeightCast weightCast,
+            ParameterTable table,
+            DeviceTensor dims,
+            TensorScope constants) {
+        this.library = library;
+        this.weightCast = weightCast;
+        this.spec = table.spec();
+        this.dims = dims;
+        this.factors = constants.own(library.memory().doubles(BlockPlan.factors(spec)));
+        this.nothing = constants.own(library.memory().zeros(0));
+        for (int layer = 0; layer < spec.layers(); layer++) {
+            List<DeviceTensor> both = new ArrayList<>();
+            for (Block block : Block.of(spec, layer)) {
+                both.add(constants.own(library.memory().integers(BlockPlan.of(table, layer, block))));
+            }
+            plans.add(both);
+        }
+    }
+
+    @Override
+    public DeviceTensor forwardNoGrad(
+            DeviceVectors weights, int section, DeviceTensor input, Layer.Positions positions) {
+        try (Pass pass = new Pass(weights, section, (Positions) positions)) {
+            return pass.finishWithoutGrad(pass.forward(MIXER, input, List.of()));
+        }
+    }
+
+    @Override
+    public DeviceTensor forwardWithCache(
+            DeviceVectors weights,
+            int section,
+            DeviceTensor input,
+            Layer.Positions positions,
+            KvStore.Arguments cached) {
+        try (Pass pass = new Pass(weights, section, (Positions) positions)) {
+            pass.spans = cached.pastPositions();
+            Call mixer = pass.forward(MIXER, input, cached.caches().apply(section - 1));
+            List<DeviceTensor> states = mixer.results.subList(FIRST_STATE, mixer.results.size());
+            cached.replace()
+                    .accept(
+                            section - 1,
+                            states.stream().map(pass.scope::release).toList());
+            return pass.finishWithoutGrad(mixer);
+        }
+    }
+
+    @Override
+    public SavedActivations forwardWithGrad(
+            DeviceVectors weights, int section, DeviceTensor input, Layer.Positions positions) {
+        Pass pass = new Pass(weights, section, (Positions) positions);
+        try {
+            Call mixer = pass.forward(MIXER, pass.scope.own(input), List.of());
+            Call mlp = pass.forward(MLP, mixer.out(), List.of());
+            DeviceTensor out = pass.scope.release(mlp.out());
+            return new SavedActivations() {
+                @Override
+                public DeviceTensor out() {
+                    return out;
+                }
+
+                @Override
+                public DeviceTensor backward(DeviceTensor gradOutput, DeviceVectors gradients, boolean accumulate) {
+                    try (DeviceTensor between = pass.backward(mlp, gradOutput, gradients, accumulate)) {
+                        return pass.backward(mixer, between, gradients, accumulate);
+                    }
+                }
+
+                @Override
+                public void close() {
+                    pass.close();
+                }
+            };
+        } catch (RuntimeException e) {
+            pass.close();
+            throw e;
+        }
+    }
+
+    /** One layer's part of a pass. It owns the tensors that its calls create. */
+    private final class Pass implements AutoCloseable {
+        private final TensorScope scope = new TensorScope();
+        private final DeviceVectors weights;
+        private final int section;
+        private final Positions positions;
+        private final DeviceTensor matmulWeights;
+        private DeviceTensor spans;
+
+        Pass(DeviceVectors weights, int section, Positions positions) {
+            this.weights = weights;
+            this.section = section;
+            this.positions = positions;
+            this.spans = positions.spans;
+            this.matmulWeights = weightCast.cast(weights.matmul(section), scope);
+        }
+
+        Call forward(int block, DeviceTensor h, List<DeviceTensor> states) {
+            int layer = section - 1;
+            boolean rotates = spec.ropeOf(layer).isPresent();
+            boolean sliding = spec.layerType(layer) == LayerType.SLIDING_ATTENTION;
+            List<DeviceTensor> arguments = List.of(
+                    h,
+                    matmulWeights,
+                    weights.fp32(section),
+                    adapter(weights),
+                    plans.get(layer).get(block),
+                    factors,
+                    dims,
+                    rotates ? sliding ? positions.slidingCos : positions.cos : nothing,
+                    rotates ? sliding ? positions.slidingSin : positions.sin : nothing,
+                    positions.queryScale,
+                    spans);
+            return new Call(
+                    arguments,
+                    library.kernel("block_forward")
+                            .callAllWithList(scope, states, arguments.toArray(DeviceTensor[]::new)));
+        }
+
+        /** Frees what the mixer saved, and runs the MLP. The caller owns the layer's output. */
+        DeviceTensor finishWithoutGrad(Call mixer) {
+            closeSaved(mixer);
+            return scope.release(forward(MLP, mixer.out(), List.of()).out());
+        }
+
+        DeviceTensor backward(Call call, DeviceTensor gradOutput, DeviceVectors gradients, boolean accumulate) {
+            List<DeviceTensor> arguments = new ArrayList<>(call.arguments);
+            arguments.addAll(List.of(
+                    gradOutput,
+                    gradients.isAdapter() ? nothing : gradients.matmul(section),
+                    gradients.isAdapter() ? nothing : gradients.fp32(section),
+                    adapter(gradients),
+                    library.gradientMode(accumulate)));
+            DeviceTensor gradInput = library.kernel("block_backward")
+                    .callWithList(call.results.subList(1, FIRST_STATE), arguments.toArray(DeviceTensor[]::new));
+            closeSaved(call);
+            return gradInput;
+        }
+
+        private void closeSaved(Call call) {
+            call.results.subList(1, FIRST_STATE).forEach(DeviceTensor::close);
+        }
+
+        private DeviceTensor adapter(DeviceVectors vectors) {
+            return vectors.isAdapter() ? vectors.adapter(section).orElse(nothing) : nothing;
+        }
+
+        @Override
+        public void close() {
+            scope.close();
+        }
+    }
+}
