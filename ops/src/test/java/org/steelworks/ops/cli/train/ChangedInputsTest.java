@@ -142,6 +142,28 @@ class ChangedInputsTest {
     }
 
     @Test
+    void shouldNameEachInputThatCannotBeRead() throws IOException {
+        start(GRPO);
+        Recipe recipe = recipe(GRPO);
+        write("model/tokenizer.json", "damaged");
+        Files.delete(project.resolve("reward.sh"));
+        Files.createDirectory(project.resolve("reward.sh"));
+
+        assertThat(RunInputs.accept(recipe.resolvedYaml(), run(), false))
+                .satisfiesExactly(
+                        tokenizer -> assertThat(tokenizer).contains("tokenizer", "cannot be read"),
+                        reward -> assertThat(reward).contains("sh reward.sh cannot be read"));
+        write("model/model.safetensors", "damaged");
+        assertThat(RunInputs.accept(recipe.resolvedYaml(), run(), false).get(0))
+                .startsWith("model.init " + project.resolve("model") + " cannot be read");
+
+        Files.delete(run().resolve("ledger.jsonl"));
+        assertThat(EarlierAttempt.discardIfOutdated(recipe, run(), false))
+                .as("the folder has the only readable copy")
+                .isFalse();
+    }
+
+    @Test
     void shouldRefuseOtherContentUnderAnotherPath() throws IOException {
         start(GRPO);
         changeWeights(TinyModel.write(project.resolve("v2/model")));

@@ -100,9 +100,13 @@ public final class RunInputs {
         return replaced(new RunInputs(mirroredRecipe, recipe, staged, true).findings());
     }
 
-    /** Whether any input is known to differ from what the folder was prepared with, or cannot be shown to be the same. */
+    /**
+     * Whether any input is known to differ from what the folder was prepared with, or cannot be shown to be the same. An
+     * unreadable one does not count, because the folder could not be prepared from it again.
+     */
     static boolean anyDiffers(String recipe, Path dir, boolean restricted) throws IOException {
-        return !of(recipe, dir, restricted).findings().isEmpty();
+        return of(recipe, dir, restricted).findings().stream()
+                .anyMatch(finding -> finding.verdict() != Verdict.UNREADABLE);
     }
 
     /** Whether a run's copy of its starting model is known to have other weights than {@code model}. */
@@ -113,7 +117,7 @@ public final class RunInputs {
                 RunInputCopies.initialWeights(run).map(Path::toString).flatMap(digests::weights));
         return ContentDigests.compare(INIT, start, model.toString(), digests::weights)
                         .verdict()
-                != Verdict.SAME;
+                == Verdict.EDITED;
     }
 
     private static List<String> replaced(List<Finding> findings) {
@@ -133,7 +137,9 @@ public final class RunInputs {
         List<String> warnings = new ArrayList<>();
         boolean rewardChanged = false;
         for (Finding finding : findings) {
-            if (finding.name().equals(REWARD_COMMAND)) {
+            if (finding.verdict() == Verdict.UNREADABLE) {
+                warnings.add(finding.describe());
+            } else if (finding.name().equals(REWARD_COMMAND)) {
                 rewardChanged = true;
             } else {
                 warnings.add(finding.describe()
@@ -193,11 +199,15 @@ public final class RunInputs {
                 model -> ModelConfigReader.write(model.base().withTokenIdsOf(stored.get()))
                         .toString();
         String location = location(requested, key);
+        String named = location(requested, CONFIG);
+        // A model needs no configuration of its own if the recipe names another one.
+        boolean isNeeded = named.isEmpty() || named.startsWith(location);
         return Optional.of(ContentDigests.compare(
-                "the configuration of " + key,
-                new Version(location, stored.map(text)),
-                location,
-                model -> ContentDigests.configuration(model).map(text)));
+                        "the configuration of " + key,
+                        new Version(location, stored.map(text)),
+                        location,
+                        model -> ContentDigests.configuration(model).map(text)))
+                .filter(finding -> isNeeded || finding.verdict() != Verdict.UNREADABLE);
     }
 
     private Optional<Finding> tokenizer() {
@@ -206,17 +216,19 @@ public final class RunInputs {
             return Optional.empty();
         }
         Function<String, Optional<String>> digest = isFineTuning() ? digests::chatTokenizer : digests::tokenizer;
-        Optional<String> current = (isNamed
+        Optional<String> source = (isNamed
                         ? Optional.of(location(requested, TOKENIZER))
                         : ContentDigests.tokenizerOf(location(requested, INIT)))
-                .flatMap(digest);
+                .filter(location -> ContentDigests.localPath(location).isPresent());
+        Optional<String> current = source.flatMap(digest);
         // The recipe may leave the tokenizer to its model or shards, so a location alone says nothing.
-        return current.flatMap(known ->
-                        RunInputCopies.tokenizer(dir).map(Path::toString).flatMap(digest))
+        String location = location(requested, TOKENIZER);
+        return source.flatMap(
+                        any -> RunInputCopies.tokenizer(dir).map(Path::toString).flatMap(digest))
                 .map(copy -> InputRule.compare(
                         isNamed ? TOKENIZER : "the tokenizer or chat template of " + INIT,
-                        new Version(location(recorded, TOKENIZER), Optional.of(copy)),
-                        new Version(location(requested, TOKENIZER), current),
+                        new Version(current.isPresent() ? location(recorded, TOKENIZER) : location, Optional.of(copy)),
+                        new Version(location, current),
                         true));
     }
 
@@ -236,7 +248,10 @@ public final class RunInputs {
                 .or(() -> restricted
                         ? Optional.empty()
                         : digests.program(recorded.rewardCommand()).digest());
-        return Optional.of(InputRule.compare(REWARD_COMMAND, new Version(original, digest), current, true));
+        boolean exists = requested.rewardCommand().stream()
+                .anyMatch(word ->
+                        word.startsWith("/") && ContentDigests.localPath(word).isPresent());
+        return Optional.of(InputRule.compare(REWARD_COMMAND, new Version(original, digest), current, exists));
     }
 
     private Version program() {

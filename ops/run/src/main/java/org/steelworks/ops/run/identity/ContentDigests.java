@@ -43,7 +43,7 @@ import org.steelworks.text.tokens.Tokenizer;
 
 /**
  * Computes the digests of inputs for {@link InputRule}. A digest does not depend on the input's location. It is empty
- * if the input is missing or unreadable, which whoever needs that input reports. Files that have not changed are not
+ * if the input is missing or unreadable, and {@link #compare} tells the two apart. Files that have not changed are not
  * read again ({@link DigestCache}). Locations are absolute paths, S3 URLs or hub names, and nothing is downloaded.
  * Blocks on disk I/O. Use one instance per check.
  */

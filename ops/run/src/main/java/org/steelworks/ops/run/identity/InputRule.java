@@ -27,6 +27,8 @@ public final class InputRule {
         SAME,
         /** The same location has other content. */
         EDITED,
+        /** The input is there, but its content cannot be read. */
+        UNREADABLE,
         /** Another location has other content. */
         REPLACED,
         /** A file of the same name is in another folder, and a content is unknown. */
@@ -49,6 +51,7 @@ public final class InputRule {
             return switch (verdict) {
                 case SAME -> input + " is unchanged";
                 case EDITED -> input + " has changed since this run began";
+                case UNREADABLE -> input + " cannot be read, so it may have changed since this run began";
                 case REPLACED -> input + " differs from " + original;
                 case MOVED, UNKNOWN -> input + " cannot be compared with " + original;
             };
@@ -71,7 +74,7 @@ public final class InputRule {
             return inPlace ? Verdict.EDITED : Verdict.REPLACED;
         }
         if (inPlace) {
-            return Verdict.SAME;
+            return exists && recorded.digest().isPresent() ? Verdict.UNREADABLE : Verdict.SAME;
         }
         if (!fileName(recorded.location()).equals(fileName(current.location()))) {
             return Verdict.UNKNOWN;

@@ -19,6 +19,7 @@ class InputRuleTest {
         "/a/rows,       1, /a/rows,       2, true,  EDITED",
         "/a/rows,       1, /b/rows,       2, true,  REPLACED",
         "/a/rows,       1, /a/rows,        , false, SAME",
+        "/a/rows,       1, /a/rows,        , true,  UNREADABLE",
         "/a/rows,       1, /b/rows,        , false, SAME",
         "/a/rows,       1, /a/typo,        , false, UNKNOWN",
         "/a/rows,        , /a/rows,       2, true,  SAME",
