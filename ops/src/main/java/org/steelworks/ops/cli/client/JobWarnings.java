@@ -2,35 +2,74 @@ package org.steelworks.ops.cli.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.PrintWriter;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.run.files.TrustJson;
 import org.steelworks.ops.run.trust.TrustText;
 
-/** Warns about the doubtful ones among the API's jobs. */
+/** Warns about the doubtful ones among the API's jobs, and repeats the warnings of their runs. */
 final class JobWarnings {
     private static final int MAX_IN_LIST = 5;
+    private static final int MAX_EVENTS = 10;
+    private static final Set<String> WARNING_TYPES = Set.of("warning", "input_changed");
 
     private JobWarnings() {}
 
     /** Warns about one job, or about the stages of a pipeline. */
     static void print(ApiClient client, JsonNode job, PrintWriter err) {
-        if (!job.path("kind").asText().equals(RunKind.PIPELINE.key())) {
-            print(List.of(job), err);
-            return;
-        }
-        String stages = job.path("dir").asText() + "/";
         try {
-            print(
-                    client.jobs().stream()
-                            .filter(other -> other.path("dir").asText().startsWith(stages))
-                            .toList(),
-                    err);
+            print(jobOrStages(client, job), err);
         } catch (CommandFailure e) {
             err.println("warning: it is unknown whether a stage is doubtful: " + e.getMessage());
         }
+    }
+
+    /** Prints the latest warning event of each kind, for one job or for the stages of a pipeline. */
+    static void printEvents(ApiClient client, JsonNode job, PrintWriter err) {
+        try {
+            for (JsonNode run : jobOrStages(client, job)) {
+                String id = run.path("id").asText();
+                warningEvents(client, id).forEach(text -> err.println("warning: job " + id + ": " + text));
+            }
+        } catch (CommandFailure e) {
+            err.println("warning: the job's warnings cannot be read: " + e.getMessage());
+        }
+    }
+
+    private static List<JsonNode> jobOrStages(ApiClient client, JsonNode job) {
+        if (!job.path("kind").asText().equals(RunKind.PIPELINE.key())) {
+            return List.of(job);
+        }
+        String stages = job.path("dir").asText() + "/";
+        return client.jobs().stream()
+                .filter(other -> other.path("dir").asText().startsWith(stages))
+                .toList();
+    }
+
+    private static Collection<String> warningEvents(ApiClient client, String id) {
+        Map<String, String> textByKind = new LinkedHashMap<>();
+        JsonNode page = client.events(id, 0);
+        while (!page.path("events").isEmpty()) {
+            for (JsonNode event : page.path("events")) {
+                if (WARNING_TYPES.contains(event.path("type").asText())) {
+                    String text = ClusterTable.text(event, "reason");
+                    String kind = event.path("reason_code").asText(text);
+                    if (textByKind.size() < MAX_EVENTS || textByKind.containsKey(kind)) {
+                        textByKind.put(kind, text);
+                    } else {
+                        textByKind.put("", "its page and its events.jsonl have more warnings");
+                    }
+                }
+            }
+            page = client.events(id, page.path("next_offset").asLong());
+        }
+        return textByKind.values();
     }
 
     static void print(List<JsonNode> jobs, PrintWriter err) {

@@ -47,6 +47,7 @@ public final class WaitCommand implements Callable<Integer> {
             String state = job.path("state").asText();
             err.println("Job " + id + " " + state
                     + (job.path("reason").asText().isEmpty() ? "" : ": " + ClusterTable.text(job, "reason")));
+            JobWarnings.printEvents(client, job, err);
             JobWarnings.print(client, job, err);
             exitCode = state.equals("succeeded") ? exitCode : CommandFailure.FAILED;
         }

@@ -147,9 +147,15 @@ class ExperimentCommandsTest {
             run.replyTo()
                     .tell(new RunUpdate.Measured(
                             new JobView.Results(5.0, null, new LeadingMetric("validation_loss", validation))));
+            Files.writeString(
+                    run.dir().resolve("events.jsonl"),
+                    "{\"type\":\"checkpoint\",\"reason\":\"saved\"}\n".repeat(2500)
+                            + "{\"type\":\"warning\",\"reason\":\"no signal\\u001b\"}\n".repeat(2));
             run.replyTo().tell(new RunUpdate.Finished(20));
         }
-        steel(ada, 0, "wait", "--group", NAME);
+        assertThat(steel(ada, 0, "wait", "--group", NAME).err())
+                .containsOnlyOnce("warning: job " + FIRST + ": no signal")
+                .doesNotContain("saved", "\u001b");
 
         String csv = steel(ada, 0, "jobs", "--group", NAME, "--csv", "--sort", "validation_loss")
                 .out();
@@ -183,7 +189,7 @@ class ExperimentCommandsTest {
                         "1.4142",
                         "2.8284"));
 
-        assertThat(steel(ada, 0, "usage", "--since", "1d").out()).containsPattern("ada +0.0. +[1-9].. B");
+        assertThat(steel(ada, 0, "usage", "--since", "1d").out()).containsPattern("ada +0.0. +3[0-9.]+ KiB");
         steel(ada, 0, "delete", "--group", NAME, "--files");
         assertThat(steel(ada, 0, "usage", "--since", "2020-01-01").out()).containsPattern("ada +0.0. +0 B");
         steel(ada, CommandFailure.NOT_FOUND, "wait", "--group", NAME);
