@@ -16,6 +16,7 @@ import org.steelworks.text.chat.ChatRenderer;
 import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.chat.ModelTemplate;
+import org.steelworks.text.chat.ParsedConversation;
 import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.chat.sample.PieceEncoder;
 import org.steelworks.text.chat.sample.SampleRule;
@@ -37,14 +38,14 @@ import org.steelworks.text.tokens.Tokenizer;
 public final class ChatPrompt {
     private final Tokenizer tokenizer;
     private final ChatRenderer renderer;
-    private final String templateSource;
+    private final ChatTemplateText template;
     private final Clock clock;
     private final OptionalInt endToken;
 
     private ChatPrompt(Tokenizer tokenizer, ChatTemplateText text, Clock clock) throws InvalidTokenizer {
         this.tokenizer = tokenizer;
         this.renderer = tokenizer.renderer(parseTemplate(text));
-        this.templateSource = text.text();
+        this.template = text;
         this.clock = clock;
         this.endToken = endToken(tokenizer, renderer.endToken());
     }
@@ -90,6 +91,12 @@ public final class ChatPrompt {
                     + ", which is not supported; write the whole prompt in the model's own format and give"
                     + " it without --chat");
         }
+    }
+
+    /** Returns the request for a row of a data set, as fine-tuning builds it. */
+    public ChatRequest request(ParsedConversation row) {
+        ParsedConversation inlined = row.withInlineReasoning();
+        return (!inlined.equals(row) && TemplateRule.inlinesReasoning(template) ? inlined : row).toRequest();
     }
 
     /**
@@ -159,13 +166,13 @@ public final class ChatPrompt {
 
     /** Whether the template's source contains a reasoning tag. */
     public boolean hasReasoningTags() {
-        return templateSource.contains(Reasoning.OPEN) || templateSource.contains(Reasoning.CLOSE);
+        return template.text().contains(Reasoning.OPEN) || template.text().contains(Reasoning.CLOSE);
     }
 
     /** Whether the template's source mentions the given variable. */
     public boolean referencesVariable(String option) {
         return Pattern.compile("\\b" + Pattern.quote(option) + "\\b")
-                .matcher(templateSource)
+                .matcher(template.text())
                 .find();
     }
 }

@@ -122,7 +122,7 @@ final class ExamplesRun implements TaskRun {
     }
 
     private ChatRequest request(CustomExamples.Question question) {
-        return question.conversation().withMessages(messages(question)).toRequest();
+        return chat.request(question.conversation().withMessages(messages(question)));
     }
 
     private boolean fillsContext(ChatAnswers.Prompt prompt) {

@@ -123,6 +123,11 @@ public final class TemplateRule {
                 .replace("\r", "\\r");
     }
 
+    /** Whether this is the template of {@code data.template: qwen}, which gets reasoning as part of an answer's text. */
+    public static boolean inlinesReasoning(ChatTemplateText template) {
+        return template.text().endsWith(QWEN.text()) || isQwen(template);
+    }
+
     private static boolean isQwen(ChatTemplateText template) {
         try {
             return ChatMlRule.decide(ModelTemplate.of(template.text(), template.tokens()))

@@ -15,6 +15,7 @@ import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.finetune.example.ExampleScan;
 import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.eval.inference.ChatPrompt;
 import org.steelworks.text.chat.ParsedConversation;
 
 /**
@@ -28,7 +29,12 @@ public record SamplePrompts(List<Row> rows, List<String> report) {
             Map.of(FieldRole.SYSTEM, "", FieldRole.HISTORY, "", FieldRole.TOOLS, "");
 
     /** @param rewardInputs the row as JSON, in the form that a GRPO run stores */
-    public record Row(String location, ParsedConversation conversation, String rewardInputs) {}
+    public record Row(String location, ParsedConversation conversation, String rewardInputs) {
+        /** Returns the token ids of the prompt. */
+        public int[] ids(ChatPrompt chat) {
+            return chat.ids(chat.request(conversation));
+        }
+    }
 
     /**
      * @param columns the columns that the user named
