@@ -250,7 +250,8 @@ record GrpoWork(
                     advantages[i],
                     !completions.get(i).hasStopToken()));
         }
-        return new AnsweredPrompt(sampleIndex / setup.train().globalBatch() + 1, sampleIndex, prompt, answers);
+        return new AnsweredPrompt(
+                sampleIndex / setup.train().globalBatch() + 1, sampleIndex, prompt, answers, judge.warning());
     }
 
     /** Returns the sampling settings for each answer to a prompt. */

@@ -165,6 +165,10 @@ public enum ReasonCode {
     UNTEMPERED_LOSS("this run keeps the loss of the earlier release that accepted it or its parent: it samples at"
             + " grpo.temperature {0}, but trains the policy at temperature 1. To train the sampled policy, start a new"
             + " run, for example with model.init: RUN@STEP"),
+    REWARD_UNCONFIRMED("the replies of the reward program {0} cannot be confirmed, because it is not seen to finish"
+            + " with each line. If it ever prints a second line for one input, rewards may be wrong until that line"
+            + " arrives and fails the job. To rule that out, run it directly on Linux, and let its main thread read"
+            + " standard input with a blocking call"),
     NON_FINITE("step {0} is not finite ({1})"),
     NON_FINITE_RETRIED("{0}: other workers compute it again"),
     NON_FINITE_SKIPPED("{0} twice with the same result: it is skipped as train.non_finite says"),

@@ -1,13 +1,15 @@
 package org.steelworks.core.reward;
 
 import java.util.List;
+import org.steelworks.core.reason.Reason;
 
 /**
  * A prompt, the answers that the model generated for it in one step, and their rewards.
  *
  * @param sample the prompt's index in the run
+ * @param warning see {@link RewardFunction#warning}
  */
-public record AnsweredPrompt(long step, long sample, String prompt, List<Scored> answers) {
+public record AnsweredPrompt(long step, long sample, String prompt, List<Scored> answers, Reason warning) {
     /**
      * A scored answer.
      *
@@ -40,7 +42,8 @@ public record AnsweredPrompt(long step, long sample, String prompt, List<Scored>
                                 answer.reward,
                                 answer.advantage,
                                 answer.cutOff))
-                        .toList());
+                        .toList(),
+                warning);
     }
 
     private static String elideMiddle(String text, int maxChars) {

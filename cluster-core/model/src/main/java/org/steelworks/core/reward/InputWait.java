@@ -1,85 +1,116 @@
 package org.steelworks.core.reward;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Stream;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.steelworks.core.reward.ProgramThread.Activity;
 
 /**
- * Tells from Linux's {@code /proc} whether a program's main thread is blocked in a read of its standard input. Such a
- * program has handled every line that it was sent. The answer is false whenever that cannot be seen, for example in an
- * event loop. Not thread-safe.
+ * Tells whether a program has handled every line that it was sent. There are two proofs. Its main thread is blocked in a
+ * read of the input, or all its threads rest at the same time and one of them waits for the input. Waiting for the input
+ * is no proof by itself, because an event loop or a reader thread does so while the program works. Not thread-safe.
  */
 final class InputWait {
-    /** The number of the system call {@code read}. */
-    private static final String READ =
-            Map.of("amd64", "0", "aarch64", "63").getOrDefault(System.getProperty("os.arch"), "unknown");
+    enum State {
+        /** The program has handled its input, and waits for more. */
+        WAITING,
+        /** It computes, or does not wait for input. */
+        BUSY,
+        /** A process that it started for a line reads the input in its place. */
+        INPUT_TAKEN,
+        /** It may be waiting for the next line, or for a timer or a server on behalf of the last one. */
+        UNKNOWN
+    }
 
-    private final ProcessHandle program;
+    private final long pid;
     private final String inputPipe;
     private final String outputPipe;
-    private List<ProcessHandle> launched = List.of();
 
-    /** @param program a process that has just started */
-    InputWait(ProcessHandle program) {
-        this.program = program;
-        this.inputPipe = target(proc(program).resolve("fd/0"));
-        this.outputPipe = target(proc(program).resolve("fd/1"));
+    /** The processes from before the first line. A later one may be the code under test. */
+    private Set<Long> launched = Set.of();
+    /** The main thread that was seen in a blocking read of the input, or null. */
+    private Path reader;
+
+    private boolean hasListened;
+
+    /** @param pid a process that has just started */
+    InputWait(long pid) {
+        this.pid = pid;
+        this.inputPipe = ProgramThread.target(pid, 0);
+        this.outputPipe = ProgramThread.target(pid, 1);
     }
 
-    /**
-     * Like {@link #isWaiting}, but also finds the processes that a launcher script has started. Call it only before the
-     * first line is sent, because a later process may be the code under test.
-     */
-    boolean isWaitingForFirstLine() {
-        if (readsInput(program)) {
-            return true;
+    /** Like {@link #state}, and notes the processes that a launcher script has started. */
+    State stateBeforeFirstLine() {
+        return observe(true);
+    }
+
+    State state() {
+        return observe(false);
+    }
+
+    /** Whether the program reads in its main thread, so that it is sure to be seen when it has finished. */
+    boolean readsInMainThread() {
+        return reader != null && Files.exists(reader);
+    }
+
+    private State observe(boolean isLaunching) {
+        if (!inputPipe.startsWith("pipe:")) {
+            return State.UNKNOWN;
         }
-        launched = program.descendants().toList();
-        return isWaiting();
-    }
-
-    /** A process that only forwards the input, such as {@code tee}, does not count. */
-    boolean isWaiting() {
-        return readsInput(program) || launched.stream().anyMatch(child -> readsInput(child) && holdsOutput(child));
-    }
-
-    private boolean readsInput(ProcessHandle process) {
-        try {
-            // "running", or the number of the blocking call and its arguments in hexadecimal
-            String[] call = Files.readString(proc(process).resolve("syscall")).split(" ", 3);
-            return call.length == 3
-                    && call[0].equals(READ)
-                    && leadsTo(proc(process).resolve("fd/" + Long.decode(call[1])), inputPipe);
-        } catch (IOException | NumberFormatException notVisible) {
-            return false;
+        if (reader != null && ProgramThread.at(reader, inputPipe).activity() == Activity.READS_INPUT) {
+            return State.WAITING;
         }
-    }
-
-    private boolean holdsOutput(ProcessHandle process) {
-        try (Stream<Path> descriptors = Files.list(proc(process).resolve("fd"))) {
-            return descriptors.anyMatch(descriptor -> leadsTo(descriptor, outputPipe));
-        } catch (IOException | UncheckedIOException notVisible) {
-            return false;
+        List<ProgramThread> threads = ProgramThread.allOf(pid, inputPipe);
+        if (isLaunching) {
+            launched = threads.stream().map(ProgramThread::pid).collect(Collectors.toSet());
         }
-    }
-
-    private static boolean leadsTo(Path descriptor, String pipe) {
-        return !pipe.isEmpty() && target(descriptor).equals(pipe);
-    }
-
-    private static String target(Path descriptor) {
-        try {
-            return Files.readSymbolicLink(descriptor).toString();
-        } catch (IOException notVisible) {
-            return "";
+        List<ProgramThread> listeners =
+                threads.stream().filter(ProgramThread::listens).toList();
+        hasListened |= !listeners.isEmpty();
+        for (ProgramThread listener : listeners) {
+            if (isMainReader(listener)) {
+                reader = listener.task();
+                return State.WAITING;
+            }
         }
+        if (any(threads, Activity.RUNNING)) {
+            return State.BUSY;
+        }
+        if (listeners.isEmpty()) {
+            return hasListened || !any(threads, Activity.UNKNOWN) ? State.BUSY : State.UNKNOWN;
+        }
+        if (!listeners.stream().allMatch(listener -> launched.contains(listener.pid()))) {
+            return readsInMainThread() ? State.INPUT_TAKEN : State.UNKNOWN;
+        }
+        if (readsInMainThread() || !threads.stream().allMatch(ProgramThread::rests)) {
+            return State.UNKNOWN;
+        }
+        return restTogether(threads) ? State.WAITING : State.BUSY;
     }
 
-    private static Path proc(ProcessHandle process) {
-        return Path.of("/proc", Long.toString(process.pid()));
+    /** A process that only forwards the input, such as {@code tee} or {@code docker run}, does not count. */
+    private boolean isMainReader(ProgramThread thread) {
+        return thread.activity() == Activity.READS_INPUT
+                && launched.contains(thread.pid())
+                && thread.isMainThread()
+                && thread.processHolds(outputPipe)
+                && !thread.processWatchesSocket();
+    }
+
+    /** Threads are read one after another, so one may have woken another in between. A second pass rules that out. */
+    private boolean restTogether(List<ProgramThread> threads) {
+        List<String> counts = blockCounts(threads);
+        return threads.equals(ProgramThread.allOf(pid, inputPipe)) && counts.equals(blockCounts(threads));
+    }
+
+    private static List<String> blockCounts(List<ProgramThread> threads) {
+        return threads.stream().map(ProgramThread::blockCount).toList();
+    }
+
+    private static boolean any(List<ProgramThread> threads, Activity activity) {
+        return threads.stream().anyMatch(thread -> thread.activity() == activity);
     }
 }

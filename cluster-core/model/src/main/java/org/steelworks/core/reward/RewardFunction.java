@@ -2,6 +2,7 @@ package org.steelworks.core.reward;
 
 import java.util.List;
 import java.util.Set;
+import org.steelworks.core.reason.Reason;
 
 /**
  * Scores generated answers. Implementations must be deterministic, or runs that use them cannot be replayed. Not
@@ -60,6 +61,11 @@ public interface RewardFunction extends AutoCloseable {
      * @throws RewardFailed if a reward program prints a further number as it ends
      */
     default void finish(Runnable onProgress) {}
+
+    /** Returns what the user must know about the scores so far, or an empty reason. */
+    default Reason warning() {
+        return Reason.NONE;
+    }
 
     /** Returns the readable text of a prompt. */
     String prompt(int[] prompt, String row);

@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -16,6 +17,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.io.NodeTokens;
+import org.steelworks.core.reward.InputWait.State;
 import org.steelworks.core.s3.S3Credentials;
 
 /**
@@ -29,8 +31,8 @@ public final class ScoringProgram implements AutoCloseable {
         IMMEDIATE,
         /**
          * A reply counts once the program has finished with the line, so that no other output can be taken for it. The
-         * proof is that the program waits for more input ({@link InputWait}) or has ended. If it does neither, its input
-         * is closed to make it end. A program that has ended starts again.
+         * proof is that the program waits for more input ({@link InputWait}) or has ended. If neither can be seen, the
+         * reply counts all the same, and {@link ScoringProgram#hasUnconfirmedReplies} says so.
          */
         CONFIRMED
     }
@@ -59,11 +61,14 @@ public final class ScoringProgram implements AutoCloseable {
     /** The timeout is at least this multiple of the slowest reply so far. */
     private static final int SLOWEST_FACTOR = 10;
 
-    /** How long to look for a program to wait for input. Looking in vain only costs a restart. */
-    private static final Duration INPUT_WAIT = Duration.ofSeconds(3);
+    /**
+     * The total time to spend on replies of a program that is neither seen to wait nor to work. One whose first reply
+     * was confirmed gets a whole timeout instead.
+     */
+    private static final Duration UNKNOWN_WAIT = Duration.ofSeconds(3);
 
-    /** After looking in vain this often in a row, the program is taken to be one whose waiting cannot be seen. */
-    private static final int MAX_MISSED_WAITS = 2;
+    /** A program that prints this many numbers after the end of its input is answering each failed read. */
+    private static final int ENDLESS_NUMBERS = 100;
 
     /** How long {@link #finish} listens to a program that does not end. No reply depends on it. */
     private static final Duration FINISH_WAIT = Duration.ofSeconds(10);
@@ -98,8 +103,14 @@ public final class ScoringProgram implements AutoCloseable {
     /** Whether to close standard input after each line, for programs that read to EOF before they reply. */
     private boolean readsUntilEof;
 
-    private int missedWaits;
-    private long forcedEnds;
+    private boolean hasUnconfirmedReplies;
+    /** Whether the program has stayed busy for a whole timeout after a reply, so that waiting for it is of no use. */
+    private boolean isAlwaysBusy;
+    /** The time that counts against {@link #UNKNOWN_WAIT}. */
+    private long unknownNs;
+    /** The result of the latest {@link #observe}. */
+    private State state;
+
     private long slowestNs;
 
     private interface Condition {
@@ -137,7 +148,8 @@ public final class ScoringProgram implements AutoCloseable {
     /**
      * Ends the program by closing its input. It may still print text, such as a summary. The next line starts it again.
      *
-     * @throws StrayOutput if it has printed more than its replies, or prints a further number
+     * @throws StrayOutput if it has printed more than its replies, or prints a further number. A program that ignores the
+     *     end of its input is killed, and the numbers that it prints for failed reads do not count.
      */
     public void finish(Runnable heartbeat) throws IOException {
         if (process == null) {
@@ -148,9 +160,11 @@ public final class ScoringProgram implements AutoCloseable {
             requireNoFurtherOutput();
             closeInput();
             ProgramOutput output = stdout;
-            CompletableFuture<String> number = CompletableFuture.supplyAsync(() -> nextNumber(output), executor);
-            if (poll(number::isDone, FINISH_WAIT.toNanos(), heartbeat) && number.join() != null) {
-                throw strayOutput(number.join(), " at the end of its input");
+            List<String> numbers = new CopyOnWriteArrayList<>();
+            CompletableFuture<Void> reading = CompletableFuture.runAsync(() -> readNumbers(output, numbers), executor);
+            boolean isComplete = poll(reading::isDone, Math.min(FINISH_WAIT.toNanos(), timeoutNs()), heartbeat);
+            if (!numbers.isEmpty() && numbers.size() < ENDLESS_NUMBERS && (isComplete || hasUnconfirmedReplies)) {
+                throw strayOutput(numbers.get(0), " at the end of its input");
             }
             kill();
         } catch (IOException e) {
@@ -160,9 +174,9 @@ public final class ScoringProgram implements AutoCloseable {
         }
     }
 
-    /** How often the program was ended only to confirm a reply. */
-    public long forcedEnds() {
-        return forcedEnds;
+    /** Whether a reply has counted without proof that the program had finished with its line. */
+    public boolean hasUnconfirmedReplies() {
+        return hasUnconfirmedReplies;
     }
 
     private IOException killAfter(IOException failure) {
@@ -174,12 +188,16 @@ public final class ScoringProgram implements AutoCloseable {
         return failure instanceof Silent ? new Silent(message, failure) : new IOException(message, failure);
     }
 
-    private static String nextNumber(ProgramOutput output) {
-        String line = output.nextLine();
-        while (line != null && !NUMBER.matcher(line.strip()).matches()) {
-            line = output.nextLine();
+    private static void readNumbers(ProgramOutput output, List<String> numbers) {
+        while (numbers.size() < ENDLESS_NUMBERS) {
+            String line = output.nextLine();
+            if (line == null) {
+                return;
+            }
+            if (NUMBER.matcher(line.strip()).matches()) {
+                numbers.add(line);
+            }
         }
-        return line;
     }
 
     private static double number(String answer) throws IOException {
@@ -197,8 +215,8 @@ public final class ScoringProgram implements AutoCloseable {
     private String answer(String line, Runnable heartbeat) throws IOException {
         if (process != null) {
             requireNoFurtherOutput();
-            if (mode == Mode.CONFIRMED && hasEnded()) {
-                // A process that it left running may still write to its output.
+            if (mode == Mode.CONFIRMED && (readsUntilEof || hasEnded())) {
+                // It takes no further line, and a process that it left running may still write to its output.
                 kill();
             }
         }
@@ -223,41 +241,57 @@ public final class ScoringProgram implements AutoCloseable {
 
     /** Waits until the program has finished with the latest line, and requires that it printed only its reply. */
     private void confirmReply(Runnable heartbeat) throws IOException {
-        if (!readsUntilEof && awaitInputWait(() -> afterOutputCheck(hasEnded() || inputWait.isWaiting()), heartbeat)) {
-            if (!hasEnded()) {
-                servesManyLines = true;
-            } else if (servesManyLines && process.waitFor() != 0) {
-                throw new IOException("it printed '" + ChildProcess.truncate(lastReply) + "' and crashed" + exitCode());
-            }
-            return;
+        awaitWork(heartbeat);
+        long limitNs = servesManyLines && !hasUnconfirmedReplies
+                ? timeout.toNanos()
+                : Math.min(UNKNOWN_WAIT.toNanos(), timeout.toNanos());
+        if (state == State.UNKNOWN && unknownNs < limitNs) {
+            long startNs = System.nanoTime();
+            poll(() -> observe() == State.WAITING, limitNs - unknownNs, heartbeat);
+            unknownNs += System.nanoTime() - startNs;
         }
-        forcedEnds += readsUntilEof ? 0 : 1;
-        closeInput();
+        String printed = "it printed '" + ChildProcess.truncate(lastReply) + "'";
+        if (state == State.INPUT_TAKEN) {
+            throw new IOException(printed + ", but a process that it started reads its standard input; give that"
+                    + " process another input, such as /dev/null");
+        }
+        hasUnconfirmedReplies |= state != State.WAITING;
+        if (!hasEnded()) {
+            servesManyLines |= state == State.WAITING;
+        } else if (servesManyLines && !readsUntilEof && process.waitFor() != 0) {
+            throw new IOException(printed + " and crashed" + exitCode());
+        }
+    }
+
+    /** Waits while the program is busy after its reply. */
+    private void awaitWork(Runnable heartbeat) throws IOException {
+        long limitNs = isAlwaysBusy && !inputWait.readsInMainThread() ? 0 : timeoutNs();
         long stderrLines = process.stderrLineCount();
-        while (!poll(() -> afterOutputCheck(hasEnded()), timeoutNs(), heartbeat)) {
+        while (!poll(() -> observe() != State.BUSY, limitNs, heartbeat)) {
+            if (!inputWait.readsInMainThread()) {
+                isAlwaysBusy = true;
+                return;
+            }
             if (process.stderrLineCount() == stderrLines) {
-                throw new IOException("it replied, but did not end within "
-                        + TimeUnit.NANOSECONDS.toSeconds(timeoutNs()) + " s after the end of its input");
+                throw new IOException("it printed '" + ChildProcess.truncate(lastReply)
+                        + "', but did not read its next line within " + TimeUnit.NANOSECONDS.toSeconds(limitNs) + " s");
             }
             stderrLines = process.stderrLineCount();
         }
     }
 
-    /** The output is checked after the state was observed, so it includes all that was printed before. */
-    private boolean afterOutputCheck(boolean state) throws IOException {
+    /** A program that has ended counts as waiting. The output is checked last, so it includes all that came before. */
+    private State observe() throws IOException {
+        state = readsUntilEof ? State.BUSY : inputWait.state();
+        if (hasEnded()) {
+            state = State.WAITING;
+        }
         requireNoFurtherOutput();
         return state;
     }
 
     private boolean hasEnded() {
         return !process.isAlive();
-    }
-
-    private boolean awaitInputWait(Condition seen, Runnable heartbeat) throws IOException {
-        long limitNs = missedWaits < MAX_MISSED_WAITS ? Math.min(INPUT_WAIT.toNanos(), timeout.toNanos()) : 0;
-        boolean holds = poll(seen, limitNs, heartbeat);
-        missedWaits = holds ? 0 : Math.min(MAX_MISSED_WAITS, missedWaits + 1);
-        return holds;
     }
 
     /** Returns whether the condition held within the time limit. It is tested at least once. */
@@ -295,7 +329,10 @@ public final class ScoringProgram implements AutoCloseable {
         return new StrayOutput(
                 "it printed more than one line for one line of input: '" + ChildProcess.truncate(lastReply)
                         + "', and then '" + ChildProcess.truncate(line) + "'" + when
-                        + "; other output belongs on standard error",
+                        + "; other output belongs on standard error"
+                        + (hasUnconfirmedReplies
+                                ? ". Its replies could not be confirmed, so the latest rewards may be wrong"
+                                : ""),
                 null);
     }
 
@@ -305,10 +342,14 @@ public final class ScoringProgram implements AutoCloseable {
 
     /** @return the reply, or null if the program exited without one */
     private String sendAndAwaitReply(String line, Runnable heartbeat) throws IOException {
+        long startNs = System.nanoTime();
         if (process == null) {
             start();
             if (mode == Mode.CONFIRMED && !readsUntilEof) {
-                awaitInputWait(() -> hasEnded() || stdout.hasPending() || inputWait.isWaitingForFirstLine(), heartbeat);
+                poll(
+                        () -> inputWait.stateBeforeFirstLine() != State.BUSY || hasEnded() || stdout.hasPending(),
+                        timeoutNs(),
+                        heartbeat);
             }
         }
         OutputStream input = process.stdin();
@@ -317,13 +358,12 @@ public final class ScoringProgram implements AutoCloseable {
         CompletableFuture<String> reply =
                 CompletableFuture.supplyAsync(() -> exchange(input, output, line, closeInput), executor);
         long timeoutNs = timeoutNs();
-        long sentNs = System.nanoTime();
-        long lastOutputNs = sentNs;
+        long lastOutputNs = System.nanoTime();
         long stderrLines = process.stderrLineCount();
         while (true) {
             try {
                 String answer = reply.get(HEARTBEAT_MS, TimeUnit.MILLISECONDS);
-                slowestNs = Math.max(slowestNs, System.nanoTime() - sentNs);
+                slowestNs = Math.max(slowestNs, System.nanoTime() - startNs);
                 return answer;
             } catch (TimeoutException e) {
                 runHeartbeat(heartbeat);
@@ -388,7 +428,7 @@ public final class ScoringProgram implements AutoCloseable {
             throw new IOException("it cannot be started: " + e.getMessage(), e);
         }
         lastReply = null;
-        inputWait = new InputWait(process.handle());
+        inputWait = new InputWait(process.pid());
         stdout = new ProgramOutput(process.stdout());
     }
 

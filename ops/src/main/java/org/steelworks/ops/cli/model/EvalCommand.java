@@ -202,7 +202,9 @@ public final class EvalCommand implements Callable<Integer> {
                     CommandFailure.USAGE,
                     "--reward " + reward + " is not an executable file: check the path, and run chmod +x on it");
         }
-        return EvalRewards.program(List.of(program.toString()));
+        return EvalRewards.program(
+                List.of(program.toString()),
+                warning -> spec.commandLine().getErr().println("warning: " + warning));
     }
 
     private void evaluateAll(ExampleReward scorer) throws IOException {

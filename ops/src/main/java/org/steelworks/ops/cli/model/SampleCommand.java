@@ -2,8 +2,10 @@ package org.steelworks.ops.cli.model;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -151,13 +153,14 @@ public final class SampleCommand implements Callable<Integer> {
                         rewardCommand,
                         samplingSettings)
                 .recordOrCheck(out)
-                .forEach(warning -> spec.commandLine().getErr().println("warning: " + warning));
+                .forEach(this::printWarning);
         try (LanguageModel languageModel = LanguageModel.load(choice, device.modelDeviceOnAllCores())) {
             languageModel.notes().forEach(spec.commandLine().getErr()::println);
             new RejectionSampler(
                             languageModel,
                             tokenizerFolder(),
-                            new RejectionSampler.Settings(completions, maxNewTokens, samplingSettings, rewardSpec))
+                            new RejectionSampler.Settings(completions, maxNewTokens, samplingSettings, rewardSpec),
+                            this::printWarning)
                     .write(rows, out, (done, line) -> printProgress(done, rows.size(), line));
         }
         writeCorrectAnswers();
@@ -165,11 +168,14 @@ public final class SampleCommand implements Callable<Integer> {
     }
 
     /** A pipe can be read only once, and its format is detected before its rows are read. */
-    private static Path copyOfPipe(Path pipe) throws IOException {
+    static Path copyOfPipe(Path pipe) throws IOException {
         try (InputStream in = Files.newInputStream(pipe)) {
             Path copy = Files.createTempFile("prompts", ".jsonl");
             copy.toFile().deleteOnExit();
-            Files.write(copy, in.readAllBytes());
+            // Without the buffer, some JDKs copy from channel to channel, and seek in the pipe.
+            try (OutputStream file = new BufferedOutputStream(Files.newOutputStream(copy))) {
+                in.transferTo(file);
+            }
             return copy;
         }
     }
@@ -181,6 +187,10 @@ public final class SampleCommand implements Callable<Integer> {
         try (ModelFolder folder = ModelFolder.open(model.path(), base.folder())) {
             return folder.tokenizer().orElse(model.path());
         }
+    }
+
+    private void printWarning(String warning) {
+        spec.commandLine().getErr().println("warning: " + warning);
     }
 
     private void printProgress(long done, int total, ObjectNode line) {

@@ -132,4 +132,23 @@ class RewardSystemTest {
         assertThat(run.resolve("metrics.jsonl")).content().hasLineCount(STEPS - 1);
         assertThat(run.resolve("checkpoints")).isDirectoryContaining("regex:.*/step-0*" + (STEPS - 1));
     }
+
+    @Test
+    void unconfirmedRepliesCauseAWarningAndAFloodFailsTheRunWithTheStepBeforeSaved() throws IOException {
+        // The sleeping process hides whether the program has finished. Line 23 belongs to step 2.
+        Files.writeString(
+                folder.resolve("reward.sh"),
+                "sleep 900 & cat | while read -r line; do [ $((n += 1)) -lt 23 ] || yes 42; echo 1; done");
+        Path run = folder.resolve("run");
+
+        CliRun train = CliRun.of("train", recipe("{command: [sh, reward.sh]}"), "--dir", run, "--workers", 1);
+
+        assertThat(train.exitCode()).isNotZero();
+        assertThat(train.err())
+                .containsOnlyOnce("warning: the replies of the reward program")
+                .contains("more than one line", "'42'");
+        assertThat(run.resolve("events.jsonl")).content().containsOnlyOnce("reward_unconfirmed");
+        assertThat(run.resolve("metrics.jsonl")).content().hasLineCount(1);
+        assertThat(run.resolve("checkpoints")).isDirectoryContaining("regex:.*/step-0*1");
+    }
 }

@@ -138,6 +138,9 @@ class EvalCommandTest {
         assertThat(eval("examples", "--reward", program.toString()).err()).contains("is not an executable file");
         assertThat(program.toFile().setExecutable(true)).isTrue();
         assertThat(eval("examples", "--reward", program.toString()).out()).contains("acc 0.5000", "reward 1.0000");
+        Files.writeString(program, "#!/bin/sh\nsleep 100 >/dev/null & cat | while read -r line; do echo 1; done\n");
+        assertThat(eval("examples", "--reward", program.toString()).err())
+                .containsOnlyOnce("warning: the replies of the reward program");
         Files.writeString(program, "#!/bin/sh\necho many\n");
         assertThat(eval("examples", "--reward", program.toString()).err())
                 .contains("which is not a number")

@@ -4,16 +4,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.sun.management.ThreadMXBean;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.result.ResultFiles;
 import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.finetune.PromptConsistencyTest;
+import org.steelworks.ops.run.finetune.SamplePrompts;
 import org.steelworks.ops.serve.ScriptedModel;
 import org.steelworks.ops.testkit.TinyModel;
 
@@ -22,6 +34,9 @@ class SampleCommandTest {
     private static final String TEMPLATE = "{% if tools %}{{ tools | tojson }}{% endif %}"
             + "{% for m in messages %}{{ m.role }}:{{ m.content }}<|im_end|>{% endfor %}"
             + "{% if add_generation_prompt %}assistant:{% endif %}";
+
+    private static final String ROW_WITH_CONTEXT =
+            "{'system': 'S', 'history': [['H', 'I']], 'prompt': 'Q', 'answer': 'ok', 'tools': [{'name': 'f'}]}";
 
     @TempDir
     private Path folder;
@@ -104,17 +119,8 @@ class SampleCommandTest {
     }
 
     @Test
-    void shouldUseThePromptOfGrpoAndEvaluation() throws IOException {
-        writeInputs(
-                "while read -r l; do echo 1; done",
-                "{'system': 'S', 'history': [['H', 'I']], 'prompt': 'Q', 'answer': 'ok', 'tools': [{'name': 'f'}]}");
-        Path recipe = Files.writeString(
-                folder.resolve("grpo.yaml"),
-                "{kind: grpo, model: {init: model}, data: {train: [{path: prompts.jsonl}]}, train: {steps: 1, global_batch: 1, micro_batch: 1},"
-                        + " grpo: {prompt_tokens: 200, new_tokens: 6, reward: {command: [sh, reward.sh]}}}");
-        CliRun shown = CliRun.of("data", "show", recipe, "--json");
-        assertThat(shown.exitCode()).as(shown.err()).isZero();
-        JsonNode grpoIds = JSON.readTree(shown.out()).path("ids");
+    void shouldKeepTheWholeConversationOfACorrectAnswer() throws IOException {
+        writeInputs("while read -r l; do echo 1; done", ROW_WITH_CONTEXT);
 
         assertThat(sample(6).err()).contains("system as system prompt");
         assertThat(folder.resolve("out/right.jsonl"))
@@ -122,20 +128,74 @@ class SampleCommandTest {
                                 + "{'role':'assistant','content':'I'},{'role':'user','content':'Q'},"
                                 + "{'role':'assistant','content':'Fine!!'}],'tools':[{'name':'f'}]}")
                         .replace('\'', '"'));
+    }
+
+    static Stream<Arguments> templatesAndRows() {
+        String turns = "{'messages': [{'role': 'user', 'content': 'H<|im_end|>'},"
+                + " {'role': 'assistant', 'content': 'I', 'reasoning_content': 'R'},"
+                + " {'role': 'user', 'content': 'Q'}], 'answer': 'ok'}";
+        return Stream.of(true, false)
+                .flatMap(hasTemplate -> Stream.of(ROW_WITH_CONTEXT, turns).map(row -> Arguments.of(hasTemplate, row)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("templatesAndRows")
+    void shouldUseThePromptOfGrpoAndEvaluation(boolean hasTemplate, String row) throws IOException {
+        Path model = folder.resolve("model");
+        Path prompts = Files.writeString(folder.resolve("prompts.jsonl"), row.replace('\'', '"'));
+        TinyModel.write(model);
+        if (hasTemplate) {
+            Files.writeString(model.resolve("chat_template.jinja"), TEMPLATE);
+        }
+        Path recipe = Files.writeString(
+                folder.resolve("grpo.yaml"),
+                "{kind: grpo, model: {init: model}, data: {train: [{path: prompts.jsonl}]}, train: {steps: 1, global_batch: 1, micro_batch: 1},"
+                        + " grpo: {prompt_tokens: 250, new_tokens: 6, reward: {command: [cat]}}}");
+        CliRun shown = CliRun.of("data", "show", recipe, "--json");
+        assertThat(shown.exitCode()).as(shown.err()).isZero();
+        JsonNode grpoIds = JSON.readTree(shown.out()).path("ids");
+
         Path scores = folder.resolve("scores");
-        CliRun eval = CliRun.of(
-                "eval",
-                "--model",
-                folder.resolve("model"),
-                "--tasks",
-                "examples",
-                "--data",
-                folder.resolve("prompts.jsonl"),
-                "--out",
-                scores);
+        CliRun eval = CliRun.of("eval", "--model", model, "--tasks", "examples", "--data", prompts, "--out", scores);
         assertThat(eval.exitCode()).as(eval.err()).isZero();
         assertThat(ResultFiles.newest(scores).read().findPath("first_prompt_ids"))
                 .isEqualTo(grpoIds);
+        ObjectiveSpec.Grpo reward = PromptConsistencyTest.read(recipe, List.of())
+                .training()
+                .objective()
+                .grpo();
+        try (LanguageModel loaded = LanguageModel.load(model, null, ModelDevice.cpu(1))) {
+            assertThat(SamplePrompts.read(prompts, Map.of(), reward)
+                            .rows()
+                            .get(0)
+                            .ids(loaded.chat()))
+                    .isEqualTo(JSON.treeToValue(grpoIds, int[].class));
+        }
+    }
+
+    @Test
+    void shouldWarnOnceAboutRepliesThatCannotBeConfirmed() throws IOException {
+        writeInputs(
+                "sleep 100 >/dev/null & cat | while read -r l; do echo 1; done", "{'prompt': 'a'}", "{'prompt': 'b'}");
+
+        CliRun sample = sample(6);
+
+        assertThat(sample.exitCode()).as(sample.err()).isZero();
+        assertThat(sample.err()).containsOnlyOnce("warning: the replies of the reward program");
+    }
+
+    @Test
+    void shouldCopyPipedPromptsInBoundedMemory() throws IOException {
+        int size = 32 << 20;
+        Path source = Files.write(folder.resolve("source"), new byte[size]);
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        long before = threads.getCurrentThreadAllocatedBytes();
+
+        Path copy = SampleCommand.copyOfPipe(source);
+
+        // The margin is for class loading.
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(size / 2);
+        assertThat(copy).hasSize(size);
     }
 
     @Test

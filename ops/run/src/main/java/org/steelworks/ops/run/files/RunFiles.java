@@ -114,6 +114,7 @@ public final class RunFiles implements RunStorage {
     private final RewardSignal rewardSignal;
     private final long lastStep;
     private boolean runFailed;
+    private boolean hasWarnedAboutRewards;
     private RecordFiles files;
     /** Events received before the files were open. */
     private final List<RunNotice> earlyEvents = new ArrayList<>();
@@ -711,7 +712,17 @@ public final class RunFiles implements RunStorage {
     @Override
     public void recordAnswers(AnsweredPrompt prompt) {
         if (replayedChapter == null) {
-            run(() -> completions.add(prompt));
+            run(() -> {
+                completions.add(prompt);
+                warnAboutRewards(prompt);
+            });
+        }
+    }
+
+    private void warnAboutRewards(AnsweredPrompt prompt) {
+        if (!prompt.warning().isEmpty() && !hasWarnedAboutRewards && !runFailed) {
+            hasWarnedAboutRewards = true;
+            add(RunNotice.of(RunNotice.Type.WARNING, generation, "", prompt.step(), prompt.warning()));
         }
     }
 

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.reward.ScoringProgram;
@@ -93,6 +94,11 @@ public final class CompletionScorer implements RewardFunction {
         if (program != null) {
             program.finish(heartbeat);
         }
+    }
+
+    @Override
+    public Reason warning() {
+        return program == null ? Reason.NONE : program.warning();
     }
 
     /** Whether a prompt ends inside a reasoning block. */

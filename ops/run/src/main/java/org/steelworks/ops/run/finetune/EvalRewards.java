@@ -2,6 +2,7 @@ package org.steelworks.ops.run.finetune;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
+import java.util.function.Consumer;
 import org.steelworks.core.reward.ScoringProgram;
 import org.steelworks.core.spec.EvaluationSpec;
 import org.steelworks.eval.task.reward.AnswerKey;
@@ -22,10 +23,14 @@ public final class EvalRewards {
         return name.equals(EvaluationSpec.EXACT) ? new ExactMatch() : new BuiltIn(name, RewardRule.named(name));
     }
 
-    /** Wraps a reward program. Its process starts on first use and runs until the returned object is closed. */
-    public static ExampleReward program(List<String> command) {
+    /**
+     * Wraps a reward program. Its process starts on first use and runs until the returned object is closed.
+     *
+     * @param warnings receives what the user must know about a model's scores
+     */
+    public static ExampleReward program(List<String> command, Consumer<String> warnings) {
         return new Program(
-                String.join(" ", command), new RewardProgram(command, ScoringProgram.DEFAULT_TIMEOUT, false));
+                String.join(" ", command), new RewardProgram(command, ScoringProgram.DEFAULT_TIMEOUT, false), warnings);
     }
 
     private record BuiltIn(String name, RewardRule rule) implements ExampleReward {
@@ -46,7 +51,7 @@ public final class EvalRewards {
         }
     }
 
-    private record Program(String name, RewardProgram program) implements ExampleReward {
+    private record Program(String name, RewardProgram program, Consumer<String> warnings) implements ExampleReward {
         @Override
         public String validationError(ObjectNode row) {
             return "";
@@ -67,6 +72,9 @@ public final class EvalRewards {
         @Override
         public void finish() {
             program.finish(() -> {});
+            if (!program.warning().isEmpty()) {
+                warnings.accept(program.warning().english());
+            }
         }
 
         @Override

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.steelworks.checkpoint.ledger.JsonLinesFile;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.reward.RewardFunction;
@@ -51,9 +52,15 @@ public final class RejectionSampler {
     private final LanguageModel model;
     private final Settings settings;
     private final Path tokenizer;
+    private final Consumer<String> warnings;
+    private boolean hasWarned;
 
-    /** @param tokenizer the tokenizer folder */
-    public RejectionSampler(LanguageModel model, Path tokenizer, Settings settings) {
+    /**
+     * @param tokenizer the tokenizer folder
+     * @param warnings receives what the user must know about the scores
+     */
+    public RejectionSampler(LanguageModel model, Path tokenizer, Settings settings, Consumer<String> warnings) {
+        this.warnings = warnings;
         this.model = model;
         this.tokenizer = tokenizer;
         this.settings = settings;
@@ -99,7 +106,7 @@ public final class RejectionSampler {
 
     private static int[] render(ChatPrompt chat, SamplePrompts.Row row) throws IOException {
         try {
-            return chat.ids(row.conversation().toRequest());
+            return row.ids(chat);
         } catch (RefusedConversation e) {
             throw new IOException(
                     InputReport.escapeControlCharacters(
@@ -125,6 +132,10 @@ public final class RejectionSampler {
                     scorer.opensReasoning(first.prompt),
                     answers,
                     scorer.score(first.prompt, first.row.rewardInputs(), answers, () -> {}));
+            if (!hasWarned && !scorer.warning().isEmpty()) {
+                hasWarned = true;
+                warnings.accept(scorer.warning().english());
+            }
             file.append(line);
             listener.onPromptDone(first.rowIndex + 1L, line);
         }

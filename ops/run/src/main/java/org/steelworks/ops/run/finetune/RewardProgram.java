@@ -3,28 +3,22 @@ package org.steelworks.ops.run.finetune;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.ChildProcess;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.reward.ScoringProgram;
 import org.steelworks.data.finetune.row.InputReport;
 
 /**
- * Asks a user's reward program, and gives it three attempts at each answer. A reward is returned only when no other
- * output can have been taken for it, so a later failure casts no doubt on it. Not thread-safe.
+ * Asks a user's reward program, and gives it three attempts at each answer. Unless there is a {@link #warning}, no other
+ * output can have been taken for a reward, so a later failure casts no doubt on it. Not thread-safe.
  */
 final class RewardProgram implements AutoCloseable {
     private static final int MAX_ATTEMPTS = 3;
 
-    /** A single forced end may be due to a busy machine. */
-    private static final int FORCED_ENDS_TO_WARN = 3;
-
-    private static final Logger LOG = LoggerFactory.getLogger(RewardProgram.class);
-
     private final List<String> command;
     private final ScoringProgram program;
-    private boolean hasWarned;
 
     /** The parameters are those of {@link ScoringProgram}. */
     RewardProgram(List<String> command, Duration timeout, boolean confined) {
@@ -42,9 +36,7 @@ final class RewardProgram implements AutoCloseable {
         String failure = "";
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             try {
-                double reward = program.score(line, heartbeat);
-                warnAboutRestarts();
-                return reward;
+                return program.score(line, heartbeat);
             } catch (ScoringProgram.StrayOutput e) {
                 throw failed("failed: " + e.getMessage(), "; the last line was: " + ChildProcess.truncate(line));
             } catch (IOException e) {
@@ -70,15 +62,12 @@ final class RewardProgram implements AutoCloseable {
                 + ". It gets one line of JSON on standard input and has to print one number for it" + input));
     }
 
-    private void warnAboutRestarts() {
-        if (!hasWarned && program.forcedEnds() >= FORCED_ENDS_TO_WARN) {
-            hasWarned = true;
-            LOG.warn(
-                    "the reward program {} starts again for each completion, because it is not seen to wait for its"
-                            + " next line. If it starts slowly, let its main thread read standard input with a blocking"
-                            + " call, or move the slow part into a server",
-                    command);
-        }
+    /** Returns what the user must know about the rewards so far, or an empty reason. */
+    Reason warning() {
+        return program.hasUnconfirmedReplies()
+                ? ReasonCode.REWARD_UNCONFIRMED.of(
+                        InputReport.escapeControlCharacters(ChildProcess.truncate(command.toString())))
+                : Reason.NONE;
     }
 
     @Override

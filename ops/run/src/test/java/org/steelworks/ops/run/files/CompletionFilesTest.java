@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.reward.RewardFunction.Verdict;
 
@@ -23,7 +24,8 @@ class CompletionFilesTest {
                 "question " + sample,
                 List.of(
                         new AnsweredPrompt.Scored("yes\n", 2, Verdict.RIGHT, 1, 0.5, true),
-                        new AnsweredPrompt.Scored("", 1, Verdict.NO_ANSWER, 0, -0.5, false)));
+                        new AnsweredPrompt.Scored("", 1, Verdict.NO_ANSWER, 0, -0.5, false)),
+                Reason.NONE);
     }
 
     @Test

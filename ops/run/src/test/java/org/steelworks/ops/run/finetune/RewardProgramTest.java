@@ -3,7 +3,10 @@ package org.steelworks.ops.run.finetune;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.reward.ScoringProgram;
 
@@ -109,7 +113,7 @@ class RewardProgramTest {
                 "read line; echo 1; sleep 0.2; echo 42",
                 "echo 42; sleep 0.2; while read line; do echo 1; done",
                 "cat | while read line; do echo 42; sleep 0.2; echo 1; done",
-                "while read line; do sh -c 'echo 42; read more'; echo 1; done",
+                "sleep 100 & cat | while read line; do echo 42; sleep 0.2; echo 1; done",
                 "read line; yes 42"
             })
     void shouldReturnNoRewardForALineWithStrayOutput(String script) throws IOException {
@@ -157,18 +161,92 @@ class RewardProgramTest {
         }
     }
 
+    @Test
+    void shouldNotTakeTheOutputOfCodeThatReadsTheInputOfTheProgram() throws IOException {
+        try (RewardProgram program = program("while read line; do sh -c 'echo 42; read more'; echo 1; done")) {
+            assertThatThrownBy(() -> program.reward("a", RewardProgramTest::noOp))
+                    .hasMessageContainingAll("'42'", "reads its standard input", "/dev/null");
+        }
+    }
+
+    /** A reward program on the JVM, whose main thread is not the first thread of its process. */
+    static final class JavaProgram {
+        public static void main(String[] args) throws IOException {
+            BufferedReader lines = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+            Runnable serve = () -> lines.lines().forEach(line -> System.out.println(line.length()));
+            if (args.length == 0) {
+                serve.run();
+            } else {
+                new Thread(serve).start();
+            }
+        }
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = ';',
-            value = {"sh -c \"$LOOP\" && true; 1", "cat | sh -c \"$LOOP\"; 3"})
-    void shouldRestartAProgramOnlyIfItsWaitingCannotBeSeen(String launcher, int starts) throws IOException {
-        String loop = "LOOP='while read line; do printf \"${#line}\\r\\n\\n\"; done'\n";
-        try (RewardProgram program = program("echo start >> LOG\n" + loop + launcher)) {
+            value = {
+                "sh -c \"$LOOP\" && true; true",
+                "cat | sh -c \"$LOOP\"; true",
+                "jvm; true",
+                "jvm thread; false",
+                "sleep 100 >/dev/null & cat | sh -c \"$LOOP\"; false"
+            })
+    void shouldKeepAProgramRunningAndWarnIfItsRepliesCannotBeConfirmed(String launcher, boolean isConfirmed)
+            throws IOException {
+        String definitions =
+                """
+                echo start >> LOG
+                LOOP='while read line; do printf "${#line}\\r\\n\\n"; done'
+                jvm() { exec '%s/bin/java' -cp '%s' '%s' "$@"; }
+                """
+                        .formatted(
+                                System.getProperty("java.home"),
+                                System.getProperty("java.class.path"),
+                                JavaProgram.class.getName());
+        try (RewardProgram program = program(definitions + launcher)) {
             assertThat(List.of("a", "ab", "abc"))
                     .map(line -> program.reward(line, RewardProgramTest::noOp))
                     .containsExactly(1.0, 2.0, 3.0);
+            assertThat(program.warning().is(ReasonCode.REWARD_UNCONFIRMED)).isEqualTo(!isConfirmed);
+            program.finish(RewardProgramTest::noOp);
         }
-        assertThat(startCount()).isEqualTo(starts);
+        assertThat(startCount()).isEqualTo(1);
+    }
+
+    /** The pause times the fault: it is longer than the wait for a program that was never seen to finish. */
+    @Test
+    void shouldAwaitASlowSecondLineOfAProgramThatWasSeenToFinish() throws IOException {
+        String script = "cat | while read line; do [ $line = bad ] && echo 42 && sleep 3.5; echo 1; done";
+        try (RewardProgram program = program(script)) {
+            assertThat(program.reward("a", RewardProgramTest::noOp)).isEqualTo(1);
+            assertThatThrownBy(() -> program.reward("bad", RewardProgramTest::noOp))
+                    .hasMessageContaining("'42', and then '1'");
+        }
+    }
+
+    @Test
+    void shouldDoubtEarlierRewardsAfterStrayOutputOfAnUnconfirmedProgram() throws IOException {
+        String script = "sleep 100 & cat | while read line; do echo 1; [ $line = a ] || echo 42; done";
+        try (RewardProgram program = program(script, SHORT_TIMEOUT)) {
+            assertThat(program.reward("a", RewardProgramTest::noOp)).isEqualTo(1);
+            assertThatThrownBy(() -> {
+                        program.reward("b", RewardProgramTest::noOp);
+                        program.finish(RewardProgramTest::noOp);
+                    })
+                    .hasMessageContainingAll("'42'", "the latest rewards may be wrong");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"while true; do read line; echo ${#line}; done", "line=$(cat); echo ${#line}; exec sleep 100"})
+    void shouldAcceptAProgramThatIgnoresTheEndOfItsInput(String script) throws IOException {
+        try (RewardProgram program = program(script, SHORT_TIMEOUT)) {
+            assertThat(program.reward("a", RewardProgramTest::noOp)).isEqualTo(1);
+            assertThat(program.reward("ab", RewardProgramTest::noOp)).isEqualTo(2);
+            program.finish(RewardProgramTest::noOp);
+        }
     }
 
     @Test
