@@ -1,10 +1,12 @@
 package org.steelworks.data.pack;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.steelworks.data.read.input.DisplayName;
+import org.steelworks.data.read.record.JsonRow;
 import org.steelworks.data.read.record.MalformedRecord;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RecordParser;
@@ -61,7 +63,10 @@ record IdRowEncoder(TokenColumn column, RowLayout layout, int vocabularySize) {
         try {
             row = column.parse(line);
         } catch (MalformedRecord e) {
-            return new PackBatch.Refused(line.number(), e.getMessage() + "; copy or write the file again");
+            String advice =
+                    line.problem().isEmpty() ? JsonRow.advice(new String(line.bytes(), StandardCharsets.UTF_8)) : "";
+            return new PackBatch.Refused(
+                    line.number(), e.getMessage() + (advice.isEmpty() ? "; copy or write the file again" : advice));
         }
         if (row.ids() == null) {
             return new PackBatch.Rejected(

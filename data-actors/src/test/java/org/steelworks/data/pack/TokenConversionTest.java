@@ -406,6 +406,7 @@ class TokenConversionTest extends TokenPackingFixture {
     @Test
     void shouldRefuseAFileOfIdsWhoseFirstRecordIsDamaged() throws IOException {
         assertRefused(write("a.jsonl", "2, 3]}\n{\"input_ids\": [1, 2]}\n"), "a.jsonl, row 1: the record is truncated");
+        assertRefused(write("b.jsonl", "```json\n{\"input_ids\": [1, 2]}\n"), "remove this Markdown code fence");
     }
 
     @Test

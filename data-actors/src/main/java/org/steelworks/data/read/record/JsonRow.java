@@ -47,7 +47,7 @@ public record JsonRow(JsonNode object, String problem) {
     }
 
     /** Returns a hint for common mistakes in typed or pasted JSON, or an empty string. */
-    private static String advice(String json) {
+    public static String advice(String json) {
         String line = json.replace("\uFEFF", "").strip();
         if (line.startsWith("```")) {
             return "; remove this Markdown code fence";

@@ -83,6 +83,13 @@ class SampleCommandTest {
     }
 
     @Test
+    void shouldWarnAboutAFileWithoutPrompts() throws IOException {
+        writeInputs("");
+
+        assertThat(sample(1).err()).contains("warning: --prompts has no prompts");
+    }
+
+    @Test
     void shouldLeaveOutCorrectAnswersThatWereCutOff() throws IOException {
         writeInputs("while read -r l; do echo 1; done", "{'prompt': 'a'}");
 

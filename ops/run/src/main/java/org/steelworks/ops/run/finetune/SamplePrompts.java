@@ -56,7 +56,9 @@ public record SamplePrompts(List<Row> rows, List<String> report) {
         if (rows.size() < scan.prompts().size()) {
             report.add((scan.prompts().size() - rows.size()) + " left out: labelled as undesirable");
         }
-        if (!rows.isEmpty() && !columns.containsKey(FieldRole.PROMPT)) {
+        if (rows.isEmpty()) {
+            report.add("warning: --prompts has no prompts, so nothing is generated");
+        } else if (!columns.containsKey(FieldRole.PROMPT)) {
             otherReading(file, columns).ifPresent(report::add);
         }
         return new SamplePrompts(rows, report);
