@@ -4,7 +4,7 @@
     python tools/make_family_cases.py gpu-actors/src/test/resources/goldens/families
     python tools/make_family_cases.py /some/folder --random 100    # then test with -Dsteel.families=/some/folder
 
-Needs PyTorch and transformers 4.57.
+Needs PyTorch and transformers 5.27.
 No weights are stored: `weights` computes them from a parameter's name, and so does the test.
 Of each gradient, its norm and up to SAMPLES evenly spaced elements are stored.
 """
@@ -38,6 +38,28 @@ ORIGINAL: Config = {"original_max_position_embeddings": 32}
 LLAMA3: Config = {"rope_type": "llama3", "factor": 8.0, "low_freq_factor": 1.0, "high_freq_factor": 4.0} | ORIGINAL
 YARN: Config = {"rope_type": "yarn", "factor": 4.0} | ORIGINAL
 WIDE: Config = {"head_dim": 16, "rope_theta": 100.0}
+FULL, SLIDING, LINEAR, CONV = "full_attention", "sliding_attention", "linear_attention", "conv"
+PAD: Config = {"pad_token_id": 3}
+UNTIED: Config = {"tie_word_embeddings": False}
+# The rows of a case whose name ends with "_long" have several chunks of the delta rule, and repeat their few tokens.
+LONG_LENGTH = 140
+LONG: Config = {"vocab_size": 5, "max_position_embeddings": 512}
+DELTA: Config = {
+    "head_dim": 16,
+    "linear_num_key_heads": 2,
+    "linear_num_value_heads": 4,
+    "linear_key_head_dim": 6,
+    "linear_value_head_dim": 5,
+}
+GEMMA: Config = PAD | {"head_dim": 8, "sliding_window": 5, "query_pre_attn_scalar": 12}
+GRANITE: Config = PAD | {
+    "embedding_multiplier": 3,
+    "residual_multiplier": 0.4,
+    "attention_multiplier": 0.7,
+    "logits_scaling": 2.5,
+}
+DENSE: Config = {"num_local_experts": 0, "shared_intermediate_size": 14, "mamba_n_heads": 1}
+LONGROPE: Config = {"type": "longrope", "short_factor": [1.1, 1.5, 2.5], "long_factor": [2.0, 5.0, 9.0]}
 CASES: dict[str, tuple[str, Config]] = {
     "llama": ("llama", {"num_key_value_heads": None, "pretraining_tp": 2}),
     "llama_tied": ("llama", TIED | {"num_key_value_heads": 1, "rms_norm_eps": 1e-5, "rope_theta": 100000}),
@@ -63,13 +85,160 @@ CASES: dict[str, tuple[str, Config]] = {
         "qwen3",
         WIDE | {"attention_bias": True, "rope_scaling": {"rope_type": "yarn", "factor": 4.0, "attention_factor": 1.3}},
     ),
+    "mistral_beyond_window": ("mistral", {"sliding_window": 4}),
+    "qwen3_5": ("qwen3_5_text", DELTA | PAD | {"full_attention_interval": 2, "attention_bias": True}),
+    "qwen3_5_tied": (
+        "qwen3_5_text",
+        DELTA
+        | TIED
+        | {
+            "layer_types": [FULL, LINEAR],
+            "linear_num_value_heads": 2,
+            "linear_conv_kernel_dim": 2,
+            "rope_parameters": YARN | {"rope_theta": 100.0, "partial_rotary_factor": 0.5, "mrope_section": [2, 1, 1]},
+        },
+    ),
+    "qwen3_5_long": ("qwen3_5_text", DELTA | LONG | {"layer_types": [LINEAR, FULL]}),
+    "gemma3_tied": (
+        "gemma3_text",
+        GEMMA
+        | {
+            "sliding_window_pattern": 2,
+            "rope_theta": 300.0,
+            "rope_local_base_freq": 20.0,
+            "rope_scaling": {"rope_type": "linear", "factor": 8.0},
+        },
+    ),
+    "gemma3_bias": (
+        "gemma3_text",
+        GEMMA
+        | UNTIED
+        | {
+            "attention_bias": True,
+            "layer_types": [FULL, SLIDING],
+            "rope_parameters": {FULL: YARN | {"truncate": False}, SLIDING: {"rope_theta": 50.0}},
+        },
+    ),
+    "gemma3_long": ("gemma3_text", GEMMA | LONG | {"sliding_window": 9, "sliding_window_pattern": 2}),
+    "olmo2": ("olmo2", {"attention_bias": True}),
+    "olmo2_tied": ("olmo2", TIED | WIDE | {"pad_token_id": -1, "rope_scaling": LLAMA3}),
+    "olmo3": ("olmo3", WIDE | {"num_hidden_layers": 4, "sliding_window": 3, "rope_scaling": YARN}),
+    "olmo3_tied": (
+        "olmo3",
+        TIED
+        | {"layer_types": [FULL, SLIDING], "sliding_window": 7, "rope_parameters": {SLIDING: {"rope_theta": 30.0}}},
+    ),
+    "phi3_window": ("phi3", PAD | {"sliding_window": 6}),
+    "phi3_tied_longrope": (
+        "phi3",
+        PAD | TIED | ORIGINAL | {"hidden_size": 32, "partial_rotary_factor": 0.75, "rope_scaling": LONGROPE},
+    ),
+    "ministral3": (
+        "ministral3",
+        {
+            "head_dim": 8,
+            "rope_parameters": YARN
+            | {"rope_theta": 100.0, "original_max_position_embeddings": 4, "llama_4_scaling_beta": 0.3},
+        },
+    ),
+    "ministral3_tied_window": ("ministral3", TIED | {"head_dim": 8, "sliding_window": 5}),
+    "granite": ("granite", GRANITE | {"attention_bias": True, "mlp_bias": True}),
+    "granite_tied_defaults": ("granite", TIED),
+    "granite4_tied": (
+        "granitemoehybrid",
+        GRANITE | DENSE | TIED | {"layer_types": ["attention"] * 2, "position_embedding_type": "rope"},
+    ),
+    "granite4_without_rope": ("granitemoehybrid", GRANITE | DENSE | {"layer_types": [FULL] * 2}),
+    "lfm2_tied": (
+        "lfm2",
+        {"full_attn_idxs": [1], "block_ff_dim": 25, "block_multiple_of": 4, "block_ffn_dim_multiplier": 1.1},
+    ),
+    "lfm2_bias": (
+        "lfm2",
+        {
+            "layer_types": [FULL, CONV],
+            "tie_embedding": False,
+            "block_auto_adjust_ff_dim": False,
+            "conv_bias": True,
+            "conv_L_cache": 4,
+            "norm_eps": 0.01,
+        },
+    ),
+    "lfm3_tied": (
+        "lfm3",
+        PAD | {"num_hidden_layers": 3, "layer_types": [SLIDING, CONV, FULL], "head_dim": 8, "sliding_window": 4},
+    ),
+    "lfm3_plain": (
+        "lfm3",
+        PAD
+        | UNTIED
+        | {
+            "layer_types": [CONV, FULL],
+            "head_dim": 12,
+            "use_sandwich_norm": False,
+            "use_attention_gate": False,
+            "attention_bias": True,
+            "conv_bias": True,
+            "rope_parameters": {
+                FULL: {"rope_type": "proportional", "rope_theta": 40.0, "partial_rotary_factor": 0.6, "factor": 2.0}
+            },
+        },
+    ),
 }
 
 
-def random_case(rng: random.Random) -> tuple[str, Config]:
+def random_layers(rng: random.Random, family: str, config: Config) -> Config:
+    """The keys of a family that is described by blocks. They replace those of `config`."""
+
+    def types(*choices: str) -> Config:
+        return {"layer_types": rng.choices(choices, k=config["num_hidden_layers"])}
+
+    def rope() -> Config:
+        return {"rope_theta": rng.choice([30.0, 1e4])} | (rng.choice([{}, LLAMA3, YARN]) or {"rope_type": "default"})
+
+    head_size = 4 * rng.randint(1, 5)
+    window: Config = {"sliding_window": rng.randint(2, 14)}
+    conv: Config = {"conv_L_cache": rng.randint(1, 7), "conv_bias": rng.random() < 0.5}
+    by_type: Config = {"rope_scaling": None, "rope_parameters": {FULL: rope(), SLIDING: rope()}}
+    multipliers: Config = {key: rng.uniform(0.3, 3) for key in GRANITE if key not in PAD}
+    factors = [rng.uniform(1, 3) for _ in range(head_size // 4)]
+    keys: dict[str, Config] = {
+        "qwen3_5_text": types(LINEAR, FULL)
+        | {
+            "partial_rotary_factor": rng.choice([0.5, 1.0]),
+            "linear_num_key_heads": 2,
+            "linear_num_value_heads": 2 * rng.randint(1, 3),
+            "linear_key_head_dim": rng.randint(2, 9),
+            "linear_value_head_dim": rng.randint(3, 9),
+            "linear_conv_kernel_dim": rng.randint(1, 5),
+        },
+        "gemma3_text": types(FULL, SLIDING) | window | by_type | {"query_pre_attn_scalar": rng.randint(1, 40)},
+        "olmo2": {},
+        "olmo3": types(FULL, SLIDING) | window,
+        "phi3": window
+        | ORIGINAL
+        | {
+            "hidden_size": config["num_attention_heads"] * head_size,
+            "partial_rotary_factor": 0.5,
+            "rope_scaling": rng.choice([None, {"type": "su", "short_factor": factors, "long_factor": factors}]),
+        },
+        "ministral3": window
+        | {
+            "rope_scaling": None,
+            "rope_parameters": rope()
+            | {"llama_4_scaling_beta": rng.random(), "original_max_position_embeddings": rng.randint(2, 9)},
+        },
+        "granite": multipliers,
+        "granitemoehybrid": types("attention") | multipliers | DENSE | {"position_embedding_type": "rope"},
+        "lfm2": types(FULL, CONV) | conv | {"block_multiple_of": rng.randint(1, 8), "block_ff_dim": rng.randint(3, 70)},
+        "lfm3": types(FULL, SLIDING, CONV) | conv | window | by_type | {"use_sandwich_norm": rng.random() < 0.5},
+    }
+    return {"head_dim": head_size, "pad_token_id": rng.choice([None, 0, 4])} | keys[family]
+
+
+def random_case(family: str, rng: random.Random) -> tuple[str, Config]:
     kv_heads = rng.randint(1, 3)
     heads = kv_heads * rng.randint(1, 3)
-    family = rng.choice(["llama", "mistral", "qwen2", "qwen3"])
     config: Config = {
         "vocab_size": rng.randint(5, 90),
         "hidden_size": heads * 2 * rng.randint(1, 6),
@@ -86,17 +255,31 @@ def random_case(rng: random.Random) -> tuple[str, Config]:
     }
     if rng.random() < 0.6:
         config["head_dim"] = 2 * rng.randint(1, 20)
+    if family == "mistral":
+        config["sliding_window"] = rng.randint(2, 14)
+    elif family not in ("llama", "qwen2", "qwen3"):
+        config |= random_layers(rng, family, config)
     return family, config
 
 
-def weights(name: str, count: int) -> torch.Tensor:
-    """Uniform in (-0.25, 0.25), around 1 for the gains of norms: a linear congruential generator seeded by the name."""
+def weights(name: str, count: int, gain: float = 1) -> torch.Tensor:
+    """Uniform within 0.25 of a mean, from a linear congruential generator that is seeded by the name.
+
+    The mean is `gain` for norms. It is -4 for the first layer's A_log, so that its memory decays slowly.
+    """
+    mean = gain if name.endswith("norm.weight") else -4 if name.endswith("0.linear_attn.A_log") else 0
     state = zlib.crc32(name.encode())
     values = []
     for _ in range(count):
         state = (state * 1664525 + 1013904223) % 2**32
-        values.append((state >> 16) / 2**17 - 0.25 + (1 if name.endswith("norm.weight") else 0))
+        values.append((state >> 16) / 2**17 - 0.25 + mean)
     return torch.tensor(values)
+
+
+def set_weights(model: Any) -> None:
+    """Fills a new model. A norm stays around its initial value, which is 0 if it multiplies by 1 + w."""
+    for name, parameter in model.named_parameters():
+        parameter.data.copy_(weights(name, parameter.numel(), float(parameter.data.mean())).view_as(parameter))
 
 
 def compute(model: Any, ids: torch.Tensor, bf16: bool) -> dict[str, torch.Tensor]:
@@ -125,9 +308,14 @@ def make(name: str, config: Config) -> tuple[Config, torch.Tensor]:
     model: Any = transformers.AutoModelForCausalLM.from_config(
         transformers.AutoConfig.for_model(**copy.deepcopy(config))
     )
-    for parameter_name, parameter in model.named_parameters():
-        parameter.data.copy_(weights(parameter_name, parameter.numel()).view_as(parameter))
-    ids = torch.tensor(random.Random(name).choices(range(config["vocab_size"]), k=ROWS * LENGTH)).view(ROWS, LENGTH)
+    set_weights(model)
+    length = LONG_LENGTH if name.endswith("_long") else LENGTH
+    ids = torch.tensor(random.Random(name).choices(range(config["vocab_size"]), k=ROWS * length)).view(ROWS, length)
+    padding = model.get_input_embeddings().padding_idx
+    if padding is not None:
+        ids[:, 2] = padding
+    if length == LONG_LENGTH:
+        ids[0, 40:110] = 1
     fp32, bf16 = compute(model, ids, bf16=False), compute(model, ids, bf16=True)
     fp64 = compute(model.double(), ids, bf16=False)
     names = sorted(set(fp32) - {"logits"})
@@ -146,7 +334,11 @@ def main() -> None:
     parser.add_argument("--random", type=int, default=0, help="this many random shapes instead of the fixed cases")
     arguments = parser.parse_args()
     torch.set_num_threads(1)
-    chosen = {f"random_{seed}": random_case(random.Random(seed)) for seed in range(arguments.random)} or CASES
+    families = sorted({family for family, _ in CASES.values()})
+    chosen = {
+        f"random_{seed}": random_case(families[seed % len(families)], random.Random(seed))
+        for seed in range(arguments.random)
+    } or CASES
     lines, tensors = [], {}
     for name, (family, keys) in chosen.items():
         case, tensors[name] = make(name, {"model_type": family} | SMALL | keys)

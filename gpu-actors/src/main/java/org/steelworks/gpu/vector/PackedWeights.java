@@ -75,7 +75,7 @@ public final class PackedWeights {
 
     /** Returns whether the CPU decoder can run this model, which requires a SwiGLU feed-forward and a CPU with FMA. */
     public static boolean supports(ModelSpec spec) {
-        return spec.feedForward().isSwiGlu() && KernelChoice.hasFma();
+        return spec.feedForward().isSwiGlu() && !spec.needsGeneralBlock(spec.maxPositions()) && KernelChoice.hasFma();
     }
 
     /** Heap bytes of a model whose matrices all have this format. */

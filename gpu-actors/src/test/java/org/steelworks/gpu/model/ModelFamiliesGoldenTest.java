@@ -49,7 +49,6 @@ import org.steelworks.gpu.vector.VectorModel;
 public class ModelFamiliesGoldenTest {
     private static final String FOLDER = System.getProperty("steel.families", "families");
     private static final int BATCH_SIZE = 2;
-    private static final int SEQUENCE_LENGTH = 12;
     private static final int GRADIENT_SAMPLES = 24;
 
     @ParameterizedTest
@@ -81,7 +80,7 @@ public class ModelFamiliesGoldenTest {
                         .hasSizeGreaterThan(splitTable.parameters().size());
                 new Case(testCase.getKey() + " in blocks", splitTable, testCase.getValue(), goldenValues, precision)
                         .check(library);
-                if (!spec.needsGeneralBlock(SEQUENCE_LENGTH)) {
+                if (!spec.needsGeneralBlock(testCase.getValue().get("ids").size() / BATCH_SIZE)) {
                     ParameterTable general = ParameterTable.of(TinyModels.onGeneralBlock(spec));
                     new Case(
                                     testCase.getKey() + " on the general block",
@@ -109,6 +108,7 @@ public class ModelFamiliesGoldenTest {
         private final ParameterTable table;
         private final List<Parameter> sortedParameters;
         private final int[] ids;
+        private final int length;
         private final int vocabSize;
         private final double tolerance;
 
@@ -121,6 +121,7 @@ public class ModelFamiliesGoldenTest {
                     .sorted(Comparator.comparing(Parameter::name))
                     .toList();
             this.ids = GoldenFiles.ints(golden.get("ids"));
+            this.length = ids.length / BATCH_SIZE;
             this.vocabSize = table.spec().vocabSize();
             this.tolerance = golden.get("error").get(precision.key()).asDouble()
                     * (precision == TrainSpec.Precision.FP32 ? 10 : 4);
@@ -139,12 +140,14 @@ public class ModelFamiliesGoldenTest {
                 decoder.logits(MicroBatch.of(longs, longs, BATCH_SIZE), deviceWeights, logits, () -> false);
                 checkLogits("logits", floats(logits), 0);
                 checkKvCacheDecoding(decoder, deviceWeights);
-                checkCpuDecoder(weights);
+                if (PackedWeights.supports(table.spec())) {
+                    checkCpuDecoder(weights);
+                }
                 FlatVectors plain = gradient(decoder, weights, BATCH_SIZE, 0);
                 checkGradient("gradient", plain);
                 checkGradient(
                         "gradient with shared prefixes",
-                        SharedPrefixPasses.run(decoder, deviceWeights, ids, SEQUENCE_LENGTH)
+                        SharedPrefixPasses.run(decoder, deviceWeights, ids, length)
                                 .getValue());
                 checkGradient("gradient of a packed row", gradient(decoder, weights, 1, 0));
                 assertThat(gradient(decoder, weights, BATCH_SIZE, table.spec().layers())
@@ -156,7 +159,7 @@ public class ModelFamiliesGoldenTest {
 
         private FlatVectors gradient(SteelDecoder decoder, FlatVectors weights, int rows, int recomputeLayers) {
             int[] tokens = IntStream.range(0, ids.length)
-                    .map(i -> i % SEQUENCE_LENGTH == 0
+                    .map(i -> i % length == 0
                             ? MarkedToken.withExampleStart(MarkedToken.context(ids[i]))
                             : MarkedToken.target(ids[i]))
                     .toArray();
@@ -176,33 +179,30 @@ public class ModelFamiliesGoldenTest {
         private void checkKvCacheDecoding(SteelDecoder decoder, DeviceVectors weights) {
             ByteBuffer prefillLogits = AlignedBuffers.allocate(DType.F32, vocabSize);
             ByteBuffer stepLogits = AlignedBuffers.allocate(DType.F32, 3L * vocabSize);
-            try (KvCache first = decoder.cache(SEQUENCE_LENGTH);
-                    KvCache second = decoder.cache(SEQUENCE_LENGTH)) {
+            try (KvCache first = decoder.cache(length);
+                    KvCache second = decoder.cache(length)) {
                 decoder.prefill(Arrays.copyOfRange(ids, 0, 5), weights, first, () -> false)
                         .close();
-                try (DeviceTensor h = decoder.prefill(Arrays.copyOfRange(ids, 5, 11), weights, first, () -> false)) {
+                try (DeviceTensor h =
+                        decoder.prefill(Arrays.copyOfRange(ids, 5, length - 1), weights, first, () -> false)) {
                     decoder.nextTokenLogits(h, weights, prefillLogits, () -> false);
                 }
-                decoder.prefill(
-                                Arrays.copyOfRange(ids, SEQUENCE_LENGTH, SEQUENCE_LENGTH + 7),
-                                weights,
-                                second,
-                                () -> false)
+                decoder.prefill(Arrays.copyOfRange(ids, length, length + 7), weights, second, () -> false)
                         .close();
                 decoder.decodeStep(
-                        new int[] {ids[11], ids[SEQUENCE_LENGTH + 7]},
+                        new int[] {ids[length - 1], ids[length + 7]},
                         weights,
                         List.of(first, second),
                         3,
                         stepLogits,
                         () -> false);
             }
-            checkLogits("logits after a prompt", floats(prefillLogits), 10);
-            checkLogits("logits of a step", Arrays.copyOfRange(floats(stepLogits), 0, vocabSize), 11);
+            checkLogits("logits after a prompt", floats(prefillLogits), length - 2);
+            checkLogits("logits of a step", Arrays.copyOfRange(floats(stepLogits), 0, vocabSize), length - 1);
             checkLogits(
                     "logits of a step's second row",
                     Arrays.copyOfRange(floats(stepLogits), vocabSize, 2 * vocabSize),
-                    SEQUENCE_LENGTH + 7);
+                    length + 7);
         }
 
         /** Prefills the first sequence in two chunks, batching the second chunk with the other sequence. */
@@ -219,12 +219,11 @@ public class ModelFamiliesGoldenTest {
                 model.logits(0, 5, (logits, row) -> checkLogits("CPU decoder", logits, row));
                 model.forward(
                         List.of(
-                                new VectorModel.SequenceChunk(first, Arrays.copyOfRange(ids, 5, SEQUENCE_LENGTH)),
+                                new VectorModel.SequenceChunk(first, Arrays.copyOfRange(ids, 5, length)),
                                 new VectorModel.SequenceChunk(
-                                        new PagedCache(table.spec()),
-                                        Arrays.copyOfRange(ids, SEQUENCE_LENGTH, 2 * SEQUENCE_LENGTH))),
+                                        new PagedCache(table.spec()), Arrays.copyOfRange(ids, length, 2 * length))),
                         () -> false);
-                model.logits(0, 2 * SEQUENCE_LENGTH - 5, (logits, row) -> checkLogits("CPU decoder", logits, 5 + row));
+                model.logits(0, 2 * length - 5, (logits, row) -> checkLogits("CPU decoder", logits, 5 + row));
             }
         }
 

@@ -1,13 +1,14 @@
 package org.steelworks.core.family;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import org.steelworks.core.spec.AttentionSpec;
+import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
 
-/** Mistral. Linear layers have no bias. An optional sliding attention window caps {@link ModelSpec#maxPositions}. */
+/** Mistral. Linear layers have no bias. An optional sliding window applies to all layers. */
 final class MistralFamily extends ModelFamily {
     private static final Defaults DEFAULTS = new Defaults(32_000, 14_336, 8, 131_072, 1, 2);
-    private static final String WINDOW = "sliding_window";
 
     MistralFamily() {
         super("mistral", "MistralForCausalLM");
@@ -15,22 +16,25 @@ final class MistralFamily extends ModelFamily {
 
     @Override
     ModelSpec read(ConfigKeys keys) {
-        int window = keys.integer(WINDOW, 4096);
-        if (window < 1) {
-            throw keys.invalid(WINDOW, "a positive number or null is expected");
+        int window = keys.get(LayerConfig.WINDOW).isMissingNode() ? 4096 : LayerConfig.window(keys);
+        for (JsonNode type : keys.get(LayerConfig.TYPES)) {
+            // With this key, transformers loads the model as the model_type ministral.
+            if (window != 0 && !type.asText().equals(LayerType.SLIDING_ATTENTION.key())) {
+                throw keys.invalid(
+                        LayerConfig.TYPES, "a list with " + type, "Mistral's window is supported only in all layers");
+            }
         }
         return readShared(keys, DEFAULTS)
                 .family(modelType())
                 .attentionBias(AttentionSpec.Bias.NONE)
-                .window(keys.isNull(WINDOW) ? 0 : window)
+                .window(window)
                 .build();
     }
 
     @Override
     public ObjectNode write(ModelSpec spec) {
-        int window = spec.attention().window();
-        return window == 0
-                ? writeShared(spec).putNull(WINDOW)
-                : writeShared(spec).put(WINDOW, window);
+        ObjectNode config = writeShared(spec);
+        LayerConfig.writeWindow(spec, config);
+        return config;
     }
 }

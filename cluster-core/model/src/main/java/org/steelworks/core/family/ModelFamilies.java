@@ -9,8 +9,22 @@ import org.steelworks.core.spec.ModelSpec;
 /** The registry of supported model families. Looks up the family of a model spec or a {@code config.json}. */
 public final class ModelFamilies {
     private static final ModelFamily STEEL = new SteelFamily();
-    private static final List<ModelFamily> ALL =
-            List.of(new LlamaFamily(), new MistralFamily(), new Qwen2Family(), new Qwen3Family(), STEEL);
+    private static final List<ModelFamily> ALL = List.of(
+            new LlamaFamily(),
+            new MistralFamily(),
+            new Qwen2Family(),
+            new Qwen3Family(),
+            STEEL,
+            new Qwen35Family(),
+            new Gemma3Family(),
+            new Olmo2Family(),
+            new Olmo3Family(),
+            new Phi3Family(),
+            new Ministral3Family(),
+            new GraniteFamily(),
+            new GraniteHybridFamily(),
+            new Lfm2Family(),
+            new Lfm3Family());
 
     private ModelFamilies() {}
 
@@ -42,8 +56,11 @@ public final class ModelFamilies {
         String supported = "the supported types are "
                 + ALL.stream().map(ModelFamily::modelType).collect(Collectors.joining(", "));
         keys.require("model_type", supported + "; a Steel-LLM variant may give FFN_type instead");
-        ModelFamily family =
-                withType(keys.text("model_type", "")).orElseThrow(() -> keys.invalid("model_type", supported));
+        String type = keys.text("model_type", "");
+        ModelFamily family = withType(type)
+                .orElseThrow(() -> keys.invalid(
+                        "model_type",
+                        Unsupported.reason(type).map(reason -> reason + "; ").orElse("") + supported));
         // Early Llama files spell the class LLaMAForCausalLM.
         if (!architecture.isEmpty() && !architecture.equalsIgnoreCase(family.architecture())) {
             throw keys.invalid(

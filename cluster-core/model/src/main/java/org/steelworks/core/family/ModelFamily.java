@@ -67,7 +67,8 @@ public abstract class ModelFamily {
         config.setAll(write(exportedSpec(spec)));
         config.put("attention_dropout", 0.0);
         addExportKeys(spec, config);
-        return config.put("use_cache", true).putNull("pad_token_id");
+        config.put("use_cache", true);
+        return config.has("pad_token_id") ? config : config.putNull("pad_token_id");
     }
 
     /** Adds the keys that only other tools need. */
@@ -82,32 +83,29 @@ public abstract class ModelFamily {
      */
     record Defaults(int vocabSize, int intermediateSize, int kvHeads, int maxPositions, int bosId, int eosId) {}
 
-    /** Reads the keys that all families share. */
+    /** Reads the keys that the families with Llama's layers share. */
     static ModelSpec.Builder readShared(ConfigKeys keys, Defaults defaults) {
+        return readSizes(keys, defaults)
+                .rope(RopeConfig.read(keys, keys.integer("max_position_embeddings", defaults.maxPositions)));
+    }
+
+    /** Reads the keys that all families share. */
+    static ModelSpec.Builder readSizes(ConfigKeys keys, Defaults defaults) {
         if (!List.of("silu", "swish").contains(keys.text("hidden_act", "silu"))) {
             throw keys.invalid("hidden_act", "the supported activation is silu");
         }
-        if (keys.number("attention_dropout", 0) != 0) {
-            throw keys.invalid("attention_dropout", "dropout is not supported, set it to 0");
-        }
-        if (keys.has("quantization_config")) {
-            throw keys.invalid(
-                    "quantization_config",
-                    "set",
-                    "the supported weights are float32, bfloat16 and float16; use the model without quantization");
-        }
+        Unsupported.checkCommonKeys(keys);
         int heads = keys.integer("num_attention_heads", 32);
         int maxPositions = keys.integer("max_position_embeddings", defaults.maxPositions);
-        boolean kvDefaultsToHeads = defaults.kvHeads == 0 || keys.isNull("num_key_value_heads");
+        int kvHeads = keys.integer("num_key_value_heads", defaults.kvHeads == 0 ? heads : defaults.kvHeads);
         ModelSpec.Builder model = ModelSpec.builder()
                 .vocabSize(keys.integer("vocab_size", defaults.vocabSize))
                 .hiddenSize(keys.integer("hidden_size", 4096))
                 .layers(keys.integer("num_hidden_layers", 32))
-                .heads(heads, keys.integer("num_key_value_heads", kvDefaultsToHeads ? heads : defaults.kvHeads))
+                .heads(heads, keys.isNull("num_key_value_heads") ? heads : kvHeads)
                 .maxPositions(maxPositions)
                 .initializerRange(keys.number("initializer_range", 0.02))
                 .rmsNormEps(keys.number("rms_norm_eps", 1e-6))
-                .rope(RopeConfig.read(keys, maxPositions))
                 .tied(keys.bool("tie_word_embeddings", false))
                 .feedForward(FeedForwardSpec.swiGlu(keys.integer("intermediate_size", defaults.intermediateSize)))
                 .tokenIds(keys.tokenId("bos_token_id", defaults.bosId), keys.tokenId("eos_token_id", defaults.eosId));
@@ -116,6 +114,13 @@ public abstract class ModelFamily {
 
     /** Writes {@code model_type} and every key that {@link #readShared} reads, so that no default applies. */
     final ObjectNode writeShared(ModelSpec spec) {
+        ObjectNode config = writeSizes(spec);
+        RopeConfig.write(spec.rope(), config);
+        return config;
+    }
+
+    /** Writes {@code model_type} and every key that {@link #readSizes} reads. */
+    final ObjectNode writeSizes(ModelSpec spec) {
         ObjectNode config = JsonNodeFactory.instance.objectNode();
         config.put("model_type", modelType)
                 .put("vocab_size", spec.vocabSize())
@@ -132,7 +137,6 @@ public abstract class ModelFamily {
                 .put("tie_word_embeddings", spec.tied())
                 .put("bos_token_id", spec.bosId() < 0 ? null : Integer.valueOf(spec.bosId()))
                 .put("eos_token_id", spec.eosId() < 0 ? null : Integer.valueOf(spec.eosId()));
-        RopeConfig.write(spec.rope(), config);
         return config;
     }
 }

@@ -1,6 +1,7 @@
 package org.steelworks.core.family;
 
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 
@@ -18,6 +19,8 @@ final class ModelLimits {
     private static final int MAX_POSITIONS = 1 << 27;
     private static final int MAX_TOTAL_EXPERTS = 1 << 12;
     private static final int MAX_SLOTS = 1 << 12;
+    private static final int MAX_CONV_TAPS = 1 << 8;
+    private static final int MAX_DELTA_STATE = 1 << 26;
     private static final long MAX_PARAMETERS = 1L << 41;
 
     private ModelLimits() {}
@@ -25,7 +28,7 @@ final class ModelLimits {
     /** Throws {@link IllegalArgumentException} with the key, the value and the limit if the model is too large. */
     static void check(ModelSpec model) {
         FeedForwardSpec feedForward = model.feedForward();
-        requireAtMost("num_hidden_layers", model.layers(), MAX_LAYERS);
+        checkLayers(model.layers());
         requireAtMost("vocab_size", model.vocabSize(), MAX_VOCABULARY);
         requireAtMost("hidden_size", model.hiddenSize(), MAX_HIDDEN_SIZE);
         requireAtMost("intermediate_size", feedForward.intermediateSize(), MAX_INTERMEDIATE_SIZE);
@@ -35,8 +38,24 @@ final class ModelLimits {
         requireAtMost(
                 "n_experts x num_hidden_layers", (long) feedForward.experts() * model.layers(), MAX_TOTAL_EXPERTS);
         requireAtMost("slots_per_expert", feedForward.slotsPerExpert(), MAX_SLOTS);
+        requireAtMost("the length of the convolution", model.blocks().convTaps(), MAX_CONV_TAPS);
+        BlockSpec.DeltaRule rule = model.blocks().deltaRule();
+        if (rule != null) {
+            requireAtMost("linear_num_value_heads", rule.valueHeads(), MAX_HEADS);
+            requireAtMost("linear_key_head_dim", rule.keySize(), MAX_HEAD_SIZE);
+            requireAtMost("linear_value_head_dim", rule.valueSize(), MAX_HEAD_SIZE);
+            requireAtMost(
+                    "linear_num_value_heads x linear_key_head_dim x linear_value_head_dim",
+                    rule.valueWidth() * rule.keySize(),
+                    MAX_DELTA_STATE);
+        }
         // the limits above keep this table small and its sum far from overflow
         requireAtMost("the number of parameters", ParameterTable.of(model).elements(), MAX_PARAMETERS);
+    }
+
+    /** Checks the number of layers, before a list with an entry for each layer is built. */
+    static void checkLayers(int layers) {
+        requireAtMost("num_hidden_layers", layers, MAX_LAYERS);
     }
 
     private static void requireAtMost(String name, long value, long limit) {

@@ -15,6 +15,12 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.SpecDigestTest;
 
 class ModelFamiliesTest {
+    private static final String LONG_ROPE =
+            "'head_dim': 8, 'partial_rotary_factor': 0.5, 'max_position_embeddings': 8192, "
+                    + "'rope_scaling': {'type': 'su', 'short_factor': [1, 2], 'long_factor': [3, 4]";
+    private static final String DENSE_GRANITE =
+            "'num_local_experts': 0, 'num_hidden_layers': 1, 'layer_types': ['attention']";
+
     private static ModelSpec read(String configEntries) {
         return ModelConfigReader.read("{" + configEntries.replace('\'', '"') + "}", "config.json");
     }
@@ -23,9 +29,18 @@ class ModelFamiliesTest {
     @ParameterizedTest
     @CsvSource({
         "llama,   32000,  11008, 32, 2048,   2048,  1,  2",
-        "mistral, 32000,  14336, 8,  131072, 4096,  1,  2",
+        "mistral, 32000,  14336, 8,  131072, 131072, 1, 2",
         "qwen2,   151936, 22016, 32, 32768,  32768, -1, -1",
-        "qwen3,   151936, 22016, 32, 32768,  32768, -1, -1"
+        "qwen3,   151936, 22016, 32, 32768,  32768, -1, -1",
+        "qwen3_5_text, 248320, 12288, 4,  32768,  32768,  -1, -1",
+        "gemma3_text,  262208, 9216,  4,  131072, 131072, 2,  1",
+        "olmo2,        50304,  11008, 32, 2048,   2048,   -1, 50279",
+        "olmo3,        50304,  11008, 32, 2048,   2048,   -1, 50279",
+        "phi3,         32064,  8192,  32, 4096,   4096,   1,  32000",
+        "ministral3,   131072, 14336, 8,  262144, 262144, 1,  2",
+        "granite,      32000,  11008, 32, 2048,   2048,   1,  2",
+        "lfm2,         65536,  8192,  8,  128000, 128000, 1,  2",
+        "lfm3,         128000, 7680,  4,  128000, 128000, 124894, 124900"
     })
     void shouldUseTransformersDefaultsForMissingKeys(
             String type,
@@ -78,7 +93,28 @@ class ModelFamiliesTest {
                 "'model_type': 'qwen2', 'rope_scaling': {'type': 'yarn', 'factor': 4}",
                 "'model_type': 'qwen2', 'rope_scaling': {'type': 'yarn', 'factor': 4, 'truncate': false}",
                 "'model_type': 'qwen3'",
-                "'model_type': 'qwen3', 'attention_bias': true, 'hidden_size': 1000");
+                "'model_type': 'qwen3', 'attention_bias': true, 'hidden_size': 1000",
+                "'model_type': 'qwen3_5_text'",
+                "'model_type': 'qwen3_5_text', 'partial_rotary_factor': 1, 'attention_bias': true, 'pad_token_id': 5",
+                "'model_type': 'qwen3_5_text', 'rope_scaling': {'type': 'yarn', 'factor': 4}, 'full_attention_interval': 3",
+                "'model_type': 'gemma3_text'",
+                "'model_type': 'gemma3_text', 'query_pre_attn_scalar': 168, 'pad_token_id': null, 'eos_token_id': null",
+                "'model_type': 'gemma3_text', 'rope_scaling': {'rope_type': 'linear', 'factor': 8}, 'rope_local_base_freq': 5",
+                "'model_type': 'olmo2'",
+                "'model_type': 'olmo2', 'rope_parameters': {'rope_type': 'proportional', 'partial_rotary_factor': 0.5}",
+                "'model_type': 'olmo3'",
+                "'model_type': 'olmo3', 'rope_theta': 100, 'rope_scaling': {'rope_type': 'yarn', 'factor': 8}",
+                "'model_type': 'phi3', 'sliding_window': 2047",
+                "'model_type': 'phi3', " + LONG_ROPE + "}",
+                "'model_type': 'phi3', " + LONG_ROPE + ", 'factor': 3, 'attention_factor': 1.5}",
+                "'model_type': 'ministral3'",
+                "'model_type': 'ministral3', 'rope_parameters': {'llama_4_scaling_beta': 0.2, 'original_max_position_embeddings': 9}",
+                "'model_type': 'granite', 'mlp_bias': true, 'logits_scaling': 8, 'attention_multiplier': 0.1",
+                "'model_type': 'granitemoehybrid', " + DENSE_GRANITE,
+                "'model_type': 'granitemoehybrid', 'position_embedding_type': 'rope', " + DENSE_GRANITE,
+                "'model_type': 'lfm2', 'full_attn_idxs': [2, 5], 'conv_bias': true, 'norm_eps': 0.001",
+                "'model_type': 'lfm3'",
+                "'model_type': 'lfm3', 'use_sandwich_norm': false, 'use_attention_gate': false, 'rms_norm_eps': 0.001");
     }
 
     @ParameterizedTest
@@ -93,6 +129,17 @@ class ModelFamiliesTest {
                 .startsWith("'model_type': '" + exported.get("model_type").asText() + "'");
     }
 
+    /** A letter is the first one of a layer's type. The expected values are those of the transformers config classes. */
+    @ParameterizedTest
+    @CsvSource({"qwen3_5_text, lllflllf", "gemma3_text, sssssfss", "olmo3, sssfsssf", "lfm2, ffffffff", "lfm3, ccfcscfc"
+    })
+    void shouldUseTheLayerPatternOfTransformers(String type, String pattern) {
+        ModelSpec spec = read("'model_type': '" + type + "', 'num_hidden_layers': 8");
+
+        assertThat(spec.blocks().layerTypes().stream().map(layer -> layer.key().substring(0, 1)))
+                .containsExactly(pattern.split(""));
+    }
+
     @Test
     void shouldGiveEachModelItsOwnDigest() {
         assertThat(models().stream().map(configEntries -> SpecDigestTest.digestOf(read(configEntries))))
@@ -104,7 +151,36 @@ class ModelFamiliesTest {
             delimiter = '|',
             quoteCharacter = '`',
             value = {
-                "'model_type': 'gemma2'|key model_type is \"gemma2\": the supported types are llama, mistral, qwen2, qwen3, steel",
+                "'model_type': 'gemma2'|key model_type is \"gemma2\": Gemma 2 is not supported",
+                "'model_type': 'gpt2'|key model_type is \"gpt2\": the supported types are llama, mistral, qwen2, qwen3, steel",
+                "'model_type': 'gemma4_text'|Gemma 4 is not supported",
+                "'model_type': 'qwen3_5_moe'|sparse experts are not supported",
+                "'model_type': 'mamba2'|Mamba layers are not supported",
+                "'model_type': 'granitemoehybrid'|key num_local_experts is 8: sparse experts are not supported",
+                "'model_type': 'granitemoehybrid', 'num_local_experts': 0|Mamba layers are not supported",
+                "'model_type': 'granitemoehybrid', 'num_local_experts': 0, 'layer_types': ['mamba']|Mamba layers are not",
+                "'model_type': 'llama', 'is_causal': false|key is_causal is false",
+                "'model_type': 'lfm2', 'is_causal': false|key is_causal is false",
+                "'model_type': 'qwen3', 'per_layer_config': {'0': {'head_dim': 8}}|key per_layer_config",
+                "'model_type': 'mistral', 'layer_types': ['full_attention']|key layer_types",
+                "'model_type': 'gemma3_text', 'final_logit_softcapping': 30|soft caps are not supported",
+                "'model_type': 'gemma3_text', 'attn_logit_softcapping': 50|key attn_logit_softcapping",
+                "'model_type': 'gemma3_text', 'use_bidirectional_attention': true|key use_bidirectional_attention",
+                "'model_type': 'gemma3_text', 'hidden_activation': 'gelu'|key hidden_activation",
+                "'model_type': 'gemma3_text', 'sliding_window': null|key sliding_window is null",
+                "'model_type': 'gemma3_text', 'num_hidden_layers': 2000000000|must be at most 1024",
+                "'model_type': 'olmo3', 'layer_types': ['full_attention']|one type for each of the 32 layers",
+                "'model_type': 'olmo3', 'num_hidden_layers': 1, 'layer_types': ['conv']|key layer_types[0] is \"conv\"",
+                "'model_type': 'olmo2', 'pad_token_id': 60000|key pad_token_id is 60000",
+                "'model_type': 'olmo2', 'rope_scaling': {'rope_type': 'dynamic'}|key rope_scaling.rope_type",
+                "'model_type': 'phi3', 'resid_pdrop': 0.1|key resid_pdrop is 0.1",
+                "'model_type': 'phi3', 'rope_scaling': {'type': 'su', 'short_factor': [1], 'long_factor': [1]}|48 are expected",
+                "'model_type': 'qwen3_5_text', 'head_dim': 12|it selects 3 elements",
+                "'model_type': 'qwen3_5_text', 'linear_conv_kernel_dim': 1000|must be at most 256",
+                "'model_type': 'qwen3_5_text', 'linear_num_value_heads': 8192|linear_num_value_heads is 8192",
+                "'model_type': 'ministral3', 'rope_parameters': {'rope_theta': 5}|llama_4_scaling_beta is missing",
+                "'model_type': 'granite', 'attention_multiplier': 0|key attention_multiplier is 0",
+                "'model_type': 'lfm3', 'rope_parameters': {'rope_theta': 5}|rope_parameters.full_attention is missing",
                 "'model_type': 'qwen3_moe'|key model_type is \"qwen3_moe\"",
                 "'hidden_size': 64|key model_type is missing: the supported types are llama",
                 "'model_type': 'llama', 'architectures': ['LlamaForSequenceClassification']|is LlamaForCausalLM",

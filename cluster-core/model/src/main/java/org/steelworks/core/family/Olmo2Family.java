@@ -1,0 +1,43 @@
+package org.steelworks.core.family;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import org.steelworks.core.spec.BlockSpec;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ModuleRole;
+
+/** OLMo 2. Its norms come only after each block, and its QK-norm covers all heads together. */
+class Olmo2Family extends BlockFamily {
+    private static final String DEFAULTS =
+            """
+            {"vocab_size": 50304, "rms_norm_eps": 1e-5, "pad_token_id": 1, "eos_token_id": 50279,
+             "sliding_window": 4096}""";
+
+    Olmo2Family() {
+        this("olmo2", "Olmo2ForCausalLM");
+    }
+
+    Olmo2Family(String modelType, String architecture) {
+        super(modelType, architecture, DEFAULTS);
+    }
+
+    @Override
+    void describe(ConfigKeys keys, ModelSpec.Builder model, BlockSpec.Builder blocks) {
+        describeModules(keys, model, blocks);
+        model.rope(RopeConfig.readWhole(keys));
+    }
+
+    static void describeModules(ConfigKeys keys, ModelSpec.Builder model, BlockSpec.Builder blocks) {
+        model.qkNorm(true).attentionBias(attentionBias(keys));
+        blocks.without(ModuleRole.MIXER_PRE_NORM)
+                .without(ModuleRole.MLP_PRE_NORM)
+                .name(ModuleRole.MIXER_POST_NORM, "post_attention_layernorm")
+                .name(ModuleRole.MLP_POST_NORM, "post_feedforward_layernorm")
+                .with(BlockSpec.Option.WIDE_QK_NORM);
+    }
+
+    @Override
+    void write(ModelSpec spec, ObjectNode config) {
+        config.put(ATTENTION_BIAS, hasAttentionBias(spec));
+        RopeConfig.write(spec.rope(), config);
+    }
+}

@@ -1,0 +1,52 @@
+package org.steelworks.core.family;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.Objects;
+import org.steelworks.core.spec.BlockSpec;
+import org.steelworks.core.spec.LayerType;
+import org.steelworks.core.spec.ModelSpec;
+
+/** The text model of dense Qwen3.5. Most layers have the gated delta rule, and the others have gated attention. */
+final class Qwen35Family extends BlockFamily {
+    private static final String DEFAULTS =
+            """
+            {"vocab_size": 248320, "intermediate_size": 12288, "num_attention_heads": 16, "num_key_value_heads": 4,
+             "head_dim": 256, "max_position_embeddings": 32768, "partial_rotary_factor": 0.25}""";
+
+    Qwen35Family() {
+        super("qwen3_5_text", "Qwen3_5ForCausalLM", DEFAULTS);
+    }
+
+    @Override
+    void describe(ConfigKeys keys, ModelSpec.Builder model, BlockSpec.Builder blocks) {
+        model.qkNorm(true).attentionBias(attentionBias(keys)).rope(RopeConfig.readPartial(keys));
+        blocks.layerTypes(LayerConfig.types(
+                        keys,
+                        LayerConfig.fullAttentionEvery(
+                                keys.positiveInteger("full_attention_interval", 4), LayerType.LINEAR_ATTENTION),
+                        LayerType.FULL_ATTENTION,
+                        LayerType.LINEAR_ATTENTION))
+                .with(BlockSpec.Option.GAIN_OFFSET)
+                .with(BlockSpec.Option.GATED_QUERY)
+                .convTaps(keys.positiveInteger("linear_conv_kernel_dim", 4))
+                .deltaRule(new BlockSpec.DeltaRule(
+                        keys.integer("linear_num_key_heads", 16),
+                        keys.integer("linear_num_value_heads", 32),
+                        keys.integer("linear_key_head_dim", 128),
+                        keys.integer("linear_value_head_dim", 128)));
+    }
+
+    @Override
+    void write(ModelSpec spec, ObjectNode config) {
+        BlockSpec.DeltaRule rule = Objects.requireNonNull(spec.blocks().deltaRule());
+        config.put(ATTENTION_BIAS, hasAttentionBias(spec))
+                .put("linear_conv_kernel_dim", spec.blocks().convTaps())
+                .put("linear_num_key_heads", rule.keyHeads())
+                .put("linear_num_value_heads", rule.valueHeads())
+                .put("linear_key_head_dim", rule.keySize())
+                .put("linear_value_head_dim", rule.valueSize());
+        LayerConfig.writeTypes(spec, config);
+        RopeConfig.writeParameters(spec.rope(), config)
+                .put(RopeConfig.PARTIAL_ROTARY_FACTOR, spec.rope().rotaryFraction());
+    }
+}
