@@ -184,6 +184,11 @@ CASES: dict[str, tuple[str, Config]] = {
             },
         },
     ),
+    "smollm3_tied": ("smollm3", PAD | {"no_rope_layers": [0, 1], "mlp_bias": True}),
+    "smollm3_window": (
+        "smollm3",
+        PAD | UNTIED | {"no_rope_layer_interval": 2, "use_sliding_window": True, "sliding_window": 4},
+    ),
 }
 
 
@@ -232,6 +237,7 @@ def random_layers(rng: random.Random, family: str, config: Config) -> Config:
         "granitemoehybrid": types("attention") | multipliers | DENSE | {"position_embedding_type": "rope"},
         "lfm2": types(FULL, CONV) | conv | {"block_multiple_of": rng.randint(1, 8), "block_ff_dim": rng.randint(3, 70)},
         "lfm3": types(FULL, SLIDING, CONV) | conv | window | by_type | {"use_sandwich_norm": rng.random() < 0.5},
+        "smollm3": types(FULL, SLIDING) | window | {"no_rope_layer_interval": 2, "attention_bias": False},
     }
     return {"head_dim": head_size, "pad_token_id": rng.choice([None, 0, 4])} | keys[family]
 

@@ -23,6 +23,7 @@ public final class ModelFamilies {
             new Ministral3Family(),
             new GraniteFamily(),
             new GraniteHybridFamily(),
+            new SmolLm3Family(),
             new Lfm2Family(),
             new Lfm3Family());
 

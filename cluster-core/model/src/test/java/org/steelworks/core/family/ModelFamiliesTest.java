@@ -39,6 +39,7 @@ class ModelFamiliesTest {
         "phi3,         32064,  8192,  32, 4096,   4096,   1,  32000",
         "ministral3,   131072, 14336, 8,  262144, 262144, 1,  2",
         "granite,      32000,  11008, 32, 2048,   2048,   1,  2",
+        "smollm3,      128256, 11008, 4,  32768,  32768,  128000, 128001",
         "lfm2,         65536,  8192,  8,  128000, 128000, 1,  2",
         "lfm3,         128000, 7680,  4,  128000, 128000, 124894, 124900"
     })
@@ -112,6 +113,8 @@ class ModelFamiliesTest {
                 "'model_type': 'granite', 'mlp_bias': true, 'logits_scaling': 8, 'attention_multiplier': 0.1",
                 "'model_type': 'granitemoehybrid', " + DENSE_GRANITE,
                 "'model_type': 'granitemoehybrid', 'position_embedding_type': 'rope', " + DENSE_GRANITE,
+                "'model_type': 'smollm3'",
+                "'model_type': 'smollm3', 'use_sliding_window': true, 'sliding_window': 8, 'mlp_bias': true",
                 "'model_type': 'lfm2', 'full_attn_idxs': [2, 5], 'conv_bias': true, 'norm_eps': 0.001",
                 "'model_type': 'lfm3'",
                 "'model_type': 'lfm3', 'use_sandwich_norm': false, 'use_attention_gate': false, 'rms_norm_eps': 0.001");
