@@ -3,6 +3,9 @@
 
     python bench/decode.py --model FOLDER [--int8] [--threads 1 2] [--decode 8x16 1x1024] [--pairs 3] [--steel ./steel]
 
+--config FILE replaces --model. It measures a model with that config.json, random bf16 weights and the quickstart's
+tokenizer.
+
 llama.cpp gets a GGUF export of FOLDER: bf16 if config.json says so, f32 otherwise, and q8_0 with --int8.
 Both servers stay loaded and take turns. Whole answers are also timed beside transformers in fp32, as one batch.
 Prints one line of JSON for each case, with median tokens per second and the median of the pairs' ratios.
@@ -12,6 +15,7 @@ import argparse
 import json
 import random
 import re
+import shutil
 import statistics
 import subprocess
 import tempfile
@@ -23,6 +27,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
+CHECKOUT = Path(__file__).resolve().parent.parent
+TOKENIZER = CHECKOUT / "data-actors/src/main/resources/quickstart/tokenizer"
+TOKENIZER_ENDS = (4093, 4095)
 NEW_TOKENS = 24
 PREFILL = 512
 SEQUENCES = 8
@@ -97,7 +104,9 @@ def report(case: dict[str, Any], pairs: list[list[float]], baseline: str = "llam
 
 def compare(servers: list[Ask], a: argparse.Namespace, threads: int) -> None:
     config = json.loads(Path(a.model, "config.json").read_text(encoding="utf-8"))
-    ends = sorted({0, config["eos_token_id"]})
+    config |= config.get("text_config", {})
+    eos = config.get("eos_token_id") or 0
+    ends = sorted({0, *(eos if isinstance(eos, list) else [eos]), *(TOKENIZER_ENDS if a.config else ())})
     draw = random.Random(1)
 
     def prompt(length: int) -> list[int]:
@@ -123,8 +132,21 @@ def compare(servers: list[Ask], a: argparse.Namespace, threads: int) -> None:
         report({"threads": threads, "case": "answer", "sequences": count}, pairs, "transformers")
 
 
+def random_model(config_file: str, folder: Path) -> str:
+    import torch
+    import transformers
+
+    shutil.copytree(TOKENIZER, folder)
+    shutil.copy(config_file, folder / "config.json")
+    config = transformers.AutoConfig.from_pretrained(folder).get_text_config()
+    torch.manual_seed(1)
+    transformers.AutoModelForCausalLM.from_config(config, torch_dtype=torch.bfloat16).save_pretrained(folder)
+    return str(folder)
+
+
 def export(a: argparse.Namespace, folder: str) -> str:
     config = json.loads(Path(a.model, "config.json").read_text(encoding="utf-8"))
+    config = config.get("text_config", {}) | config
     stored = "bf16" if config.get("dtype", config.get("torch_dtype")) == "bfloat16" else "f32"
     file = str(Path(folder, "model.gguf"))
     command = [a.steel, "export", a.model, "--format=gguf", "--dtype", "q8_0" if a.int8 else stored, "--out", file]
@@ -148,14 +170,17 @@ def measure(a: argparse.Namespace, gguf: str) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--steel", default=str(Path(__file__).resolve().parent.parent / "steel"))
-    parser.add_argument("--model", required=True)
+    parser.add_argument("--steel", default=str(CHECKOUT / "steel"))
+    source = parser.add_mutually_exclusive_group(required=True)
+    source.add_argument("--model")
+    source.add_argument("--config")
     parser.add_argument("--int8", action="store_true")
     parser.add_argument("--threads", type=int, nargs="+", default=[1, 2])
     parser.add_argument("--decode", nargs="+", default=DECODE, choices=DECODE, help="sequences x positions")
     parser.add_argument("--pairs", type=int, default=3)
     a = parser.parse_args()
     with tempfile.TemporaryDirectory() as folder:
+        a.model = a.model or random_model(a.config, Path(folder, "model"))
         measure(a, export(a, folder))
 
 

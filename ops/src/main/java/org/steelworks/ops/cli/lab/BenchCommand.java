@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
@@ -366,12 +367,34 @@ public final class BenchCommand implements Runnable {
                         + " caching: the time to score each of a question's second to fourth choices over HTTP, divided"
                         + " by the time for the first."
             })
-    int serve(@Mixin BenchRunner runner, @Mixin Qwen2Options model, @Mixin NewTokens newTokens) throws IOException {
+    int serve(
+            @Mixin BenchRunner runner,
+            @Mixin Qwen2Options model,
+            @Option(
+                            names = "--config",
+                            paramLabel = "FILE",
+                            description = "Measure a model with this config.json and random fp32 weights.")
+                    Path config,
+            @Mixin NewTokens newTokens)
+            throws IOException {
+        if (config != null) {
+            refuseSizeOptions("--config");
+        }
+        ModelSpec measured = config == null ? model.spec() : ModelConfigReader.read(config);
         TorchBaseline baseline = runner.modelBaseline();
         return runner.measure(
                 baseline,
-                new ServeBench(model.spec(), newTokens.count, model.threads, baseline, runner.pairs(), runner::progress)
+                new ServeBench(measured, newTokens.count, model.threads, baseline, runner.pairs(), runner::progress)
                         ::run);
+    }
+
+    private void refuseSizeOptions(String modelOption) {
+        ParseResult parsed = spec.commandLine().getParseResult().subcommand();
+        if (Stream.of("--hidden", "--layers", "--vocab").anyMatch(parsed::hasMatchedOption)) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    "--hidden, --layers and --vocab shape a random model: leave them out with " + modelOption);
+        }
     }
 
     @Command(
@@ -416,11 +439,7 @@ public final class BenchCommand implements Runnable {
         }
         if (pretrained != null) {
             ParseResult parsed = spec.commandLine().getParseResult().subcommand();
-            if (Stream.of("--hidden", "--layers", "--vocab").anyMatch(parsed::hasMatchedOption)) {
-                throw new CommandFailure(
-                        CommandFailure.USAGE,
-                        "--hidden, --layers and --vocab shape a random model: leave them out with --model");
-            }
+            refuseSizeOptions("--model");
             int threads = parsed.hasMatchedOption("--threads")
                     ? model.threads
                     : Runtime.getRuntime().availableProcessors();

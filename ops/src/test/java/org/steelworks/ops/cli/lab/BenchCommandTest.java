@@ -79,6 +79,14 @@ class BenchCommandTest {
     }
 
     @Test
+    void aConfigExcludesTheSizeOptions() {
+        CliRun run = CliRun.of("bench", "serve", "--config", "config.json", "--layers", "2");
+
+        assertThat(run.exitCode()).isEqualTo(CommandFailure.USAGE);
+        assertThat(run.err()).contains("leave them out with --config");
+    }
+
+    @Test
     void theAllReduceBaselineRequiresTwoWorkers() {
         CliRun run = CliRun.of("bench", "allreduce", "--workers", "3", "--baseline");
 
