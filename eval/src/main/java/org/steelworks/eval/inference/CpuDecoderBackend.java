@@ -25,8 +25,6 @@ import org.steelworks.gpu.vector.VectorModel;
  */
 record CpuDecoderBackend(PackedBase base, VectorModel model, Digest128 digest, Map<String, String> deviceProperties)
         implements Backend {
-    private static final int PREFILL_CHUNK_TOKENS = 128;
-
     static CpuDecoderBackend open(ParameterTable table, WeightSource source, ModelDevice device) throws IOException {
         PackedBase base = PackedBase.of(table, source, device.int8());
         PackedAdapter adapter = PackedAdapter.NONE;
@@ -54,7 +52,7 @@ record CpuDecoderBackend(PackedBase base, VectorModel model, Digest128 digest, M
         DoubleSummaryStatistics losses = new DoubleSummaryStatistics();
         while (cache.length() < block.length - 1) {
             int from = cache.length();
-            int[] ids = Arrays.copyOfRange(block, from, Math.min(from + PREFILL_CHUNK_TOKENS, block.length - 1));
+            int[] ids = Arrays.copyOfRange(block, from, cache.chunkEnd(block.length - 1));
             model.forward(List.of(new VectorModel.SequenceChunk(cache, ids)), cancelled);
             model.logits(0, ids.length, (logits, row) -> {
                 int target = block[from + row + 1];

@@ -5,11 +5,11 @@ import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.generate.VectorDecoder;
 import org.steelworks.gpu.plan.DecodingPlan;
 import org.steelworks.gpu.plan.InferenceFit;
 import org.steelworks.gpu.vector.PackedAdapter;
 import org.steelworks.gpu.vector.PackedWeights;
-import org.steelworks.gpu.vector.PagedCache;
 import org.steelworks.gpu.vector.WeightFormat;
 
 /**
@@ -56,11 +56,11 @@ public record ModelSize(
         return new ModelSize(spec, PackedWeights.bytes(table, format), true, SharedWeights.NONE, modelDevice);
     }
 
-    /** The size of one sequence's KV cache. */
+    /** The size of one sequence's KV cache. With windows or states, it is not proportional to the length. */
     public long kvCacheBytes(int positions) {
         TrainSpec.Device kind = device.isGpu() ? TrainSpec.Device.CUDA : TrainSpec.Device.CPU;
         return usesCpuDecoder
-                ? PagedCache.bytes(spec, positions)
+                ? VectorDecoder.cacheBytes(spec, positions)
                 : new DecodingPlan(spec, kind, device.precision()).cacheBytes(positions);
     }
 

@@ -11,12 +11,10 @@ import org.steelworks.gpu.vector.PagedCache;
 import org.steelworks.gpu.vector.VectorModel;
 
 /**
- * Scores continuations with the CPU decoder. The first sequence is prefilled alone. The others reuse its KV cache for
- * their common prefix, and their remaining tokens are batched. Logits are computed only at scored positions.
+ * Scores continuations with the CPU decoder. The first sequence is prefilled alone. The others copy its cache when it
+ * has reached the end of their common prefix, and their remaining tokens are batched. Logits are computed only at scored positions.
  */
 final class VectorLikelihoods {
-    private static final int PREFILL_CHUNK_TOKENS = 128;
-
     private final VectorModel model;
     private final BooleanSupplier cancelled;
     private final List<Sequence> sequences;
@@ -51,41 +49,48 @@ final class VectorLikelihoods {
 
     List<Likelihood> compute() {
         Sequence first = sequences.get(0);
-        prefill(List.of(first));
-        List<Sequence> others = sequences.stream()
-                .skip(1)
-                .filter(sequence -> sequence.sharedLength < sequence.input.length)
-                .toList();
-        others.forEach(sequence -> sequence.cache.copyPrefix(first.cache, sequence.sharedLength));
-        prefill(others);
+        List<Sequence> others = new ArrayList<>(sequences.subList(1, sequences.size()));
+        others.removeIf(sequence -> sequence.sharedLength == sequence.input.length);
+        int[] branchPoints =
+                others.stream().mapToInt(other -> other.sharedLength).toArray();
+        while (first.cache.length() < first.input.length) {
+            int from = first.cache.length();
+            prefillChunks(List.of(first), branchPoints);
+            for (Sequence other : others) {
+                if (from < other.sharedLength && other.sharedLength <= first.cache.length()) {
+                    other.cache.copyPrefix(first.cache, other.sharedLength);
+                }
+            }
+        }
+        while (!others.isEmpty()) {
+            prefillChunks(others);
+            others.removeIf(sequence -> sequence.cache.length() == sequence.input.length);
+        }
         return sequences.stream().map(sequence -> sequence.score).toList();
     }
 
-    private void prefill(List<Sequence> batch) {
-        List<Sequence> remaining = new ArrayList<>(batch);
-        while (!remaining.isEmpty()) {
-            List<VectorModel.SequenceChunk> chunks =
-                    remaining.stream().map(VectorLikelihoods::nextChunk).toList();
-            model.forward(chunks, cancelled);
-            List<List<Sequence>> sequencesByRow = new ArrayList<>();
-            List<Integer> positions = new ArrayList<>();
-            for (int i = 0; i < chunks.size(); i++) {
-                int end = remaining.get(i).cache.length();
-                for (int position = end - chunks.get(i).ids().length; position < end; position++) {
-                    sequencesByRow.add(scoredAt(remaining.get(i), position));
-                    positions.add(position);
-                }
+    /** Computes and scores the next chunk of each sequence. {@link PagedCache#chunkEnd} describes the stops. */
+    private void prefillChunks(List<Sequence> batch, int... stops) {
+        List<VectorModel.SequenceChunk> chunks =
+                batch.stream().map(sequence -> nextChunk(sequence, stops)).toList();
+        model.forward(chunks, cancelled);
+        List<List<Sequence>> sequencesByRow = new ArrayList<>();
+        List<Integer> positions = new ArrayList<>();
+        for (int i = 0; i < chunks.size(); i++) {
+            int end = batch.get(i).cache.length();
+            for (int position = end - chunks.get(i).ids().length; position < end; position++) {
+                sequencesByRow.add(scoredAt(batch.get(i), position));
+                positions.add(position);
             }
-            score(sequencesByRow, positions);
-            remaining.removeIf(sequence -> sequence.cache.length() == sequence.input.length);
         }
+        score(sequencesByRow, positions);
     }
 
-    private static VectorModel.SequenceChunk nextChunk(Sequence sequence) {
-        int from = sequence.cache.length();
+    private static VectorModel.SequenceChunk nextChunk(Sequence sequence, int... stops) {
+        PagedCache cache = sequence.cache;
         return new VectorModel.SequenceChunk(
-                sequence.cache,
-                Arrays.copyOfRange(sequence.input, from, Math.min(from + PREFILL_CHUNK_TOKENS, sequence.input.length)));
+                cache,
+                Arrays.copyOfRange(sequence.input, cache.length(), cache.chunkEnd(sequence.input.length, stops)));
     }
 
     /** Returns the sequences that need the logits at the given position of {@code prefilled}. */

@@ -10,9 +10,18 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.model.ParameterInit;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.BlockSpec;
+import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.LayerType;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.eval.fixture.TinyModel;
 import org.steelworks.eval.score.Likelihood;
+import org.steelworks.gpu.vector.PackedWeights;
+import org.steelworks.gpu.vector.VectorModel;
 
 class LikelihoodsTest {
     @TempDir
@@ -25,15 +34,7 @@ class LikelihoodsTest {
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw", "raw_senet"})
     void shouldMatchTheLossForAnySharedPrefix(String variant) throws IOException {
-        int[] tokenIds = IntStream.range(0, 257).map(i -> i * 37 % 251).toArray();
-        List<Continuation> continuations = List.of(
-                new Continuation(Arrays.copyOf(tokenIds, 140), 100),
-                new Continuation(Arrays.copyOf(tokenIds, 120), 100),
-                new Continuation(tokenIds, 100),
-                new Continuation(prefixWithChangedToken(tokenIds, 150, 110), 100),
-                new Continuation(prefixWithChangedToken(tokenIds, 140, 139), 139),
-                new Continuation(prefixWithChangedToken(tokenIds, 90, 64), 70),
-                new Continuation(prefixWithChangedToken(tokenIds, 9, 0), 2));
+        List<Continuation> continuations = continuations(251);
 
         try (LanguageModel model =
                 LanguageModel.load(TinyModel.golden(variant), TinyModel.writeTokenizer(folder), ModelDevice.cpu(1))) {
@@ -49,6 +50,50 @@ class LikelihoodsTest {
                         .containsExactly(scores.get(i));
             }
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"SLIDING_ATTENTION", "CONV"})
+    void shouldShareAPrefixAmongLayersThatForget(LayerType type) throws IOException {
+        ModelSpec spec = ModelSpec.builder()
+                .vocabSize(41)
+                .hiddenSize(16)
+                .layers(2)
+                .maxPositions(256)
+                .initializerRange(0.2)
+                .heads(2, 1)
+                .window(5)
+                .feedForward(FeedForwardSpec.swiGlu(16))
+                .blocks(BlockSpec.builder()
+                        .layerTypes(List.of(type, LayerType.FULL_ATTENTION))
+                        .convTaps(3)
+                        .build())
+                .build();
+        PackedWeights weights = new PackedWeights(ParameterTable.of(spec), false);
+        weights.fill((parameter, first, out) -> ParameterInit.fill(parameter, 1, first, out.asFloatBuffer()));
+        List<Continuation> continuations = continuations(40);
+        try (VectorModel model = new VectorModel(weights, 1)) {
+            List<Likelihood> alone = continuations.stream()
+                    .map(one -> new VectorLikelihoods(model, List.of(one), () -> false)
+                            .compute()
+                            .get(0))
+                    .toList();
+
+            assertThat(new VectorLikelihoods(model, continuations, () -> false).compute())
+                    .isEqualTo(alone);
+        }
+    }
+
+    private static List<Continuation> continuations(int idLimit) {
+        int[] tokenIds = IntStream.range(0, 257).map(i -> i * 37 % idLimit).toArray();
+        return List.of(
+                new Continuation(Arrays.copyOf(tokenIds, 140), 100),
+                new Continuation(Arrays.copyOf(tokenIds, 120), 100),
+                new Continuation(tokenIds, 100),
+                new Continuation(prefixWithChangedToken(tokenIds, 150, 110), 100),
+                new Continuation(prefixWithChangedToken(tokenIds, 140, 139), 139),
+                new Continuation(prefixWithChangedToken(tokenIds, 90, 64), 70),
+                new Continuation(prefixWithChangedToken(tokenIds, 9, 0), 2));
     }
 
     private static int[] prefixWithChangedToken(int[] tokenIds, int length, int changedIndex) {

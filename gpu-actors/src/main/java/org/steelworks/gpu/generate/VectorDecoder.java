@@ -11,12 +11,21 @@ import org.steelworks.gpu.vector.PagedCache;
 import org.steelworks.gpu.vector.VectorModel;
 
 /**
- * A decoder backed by the CPU inference model. Any cached prefix can be reused, because results are bit-identical for
- * any batching or chunking.
+ * A decoder backed by the CPU inference model. Results are bit-identical for any batching or chunking, so a prompt can
+ * reuse any prefix that a cache still has. For layers that forget, a sequence keeps three snapshots: where its prompt
+ * leaves the most similar other one, shortly before the prompt's end, and at that end.
  */
 public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
-    /** The number of prompt tokens prefilled between two decoding steps of the other sequences. */
-    private static final int PREFILL_CHUNK_TOKENS = 128;
+    private static final int SNAPSHOTS = 3;
+
+    /**
+     * The distance of a snapshot from the prompt's end. In the next turn, a chat template may rewrite the tokens that
+     * start an answer, such as the opening of a reasoning block.
+     */
+    private static final int REWRITTEN_TOKENS = 16;
+
+    /** A snapshot that saves fewer tokens is not worth its memory and a further pass. */
+    private static final int MIN_SAVED_TOKENS = 16;
 
     /** A prompt with its KV cache and prefill results. */
     public static final class Sequence {
@@ -27,6 +36,8 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
         private final List<TopLogProbs> promptLogProbs = new ArrayList<>();
         /** The logits after the prompt, or null until prefill is complete. */
         private float[] logits;
+        /** The position at which this prompt leaves the most similar other one, or 0. */
+        private int branchPoint;
 
         private Sequence(int[] prompt, int topLogProbs, PagedCache cache) {
             this.prompt = prompt;
@@ -43,22 +54,38 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
                 return 0;
             }
             if (other.logits != null && Arrays.equals(prompt, other.prompt)) {
-                return prompt.length;
+                return other.cache.reusableLength(prompt.length);
             }
-            int common = other.cache.commonPrefixLength(prompt);
-            return topLogProbs < 0
-                    ? Math.min(common, prompt.length - 1)
-                    : Math.min(common - 1, other.promptLogProbs.size());
+            int usable = usableLength(other.cache.commonPrefixLength(prompt));
+            return other.cache.reusableLength(topLogProbs < 0 ? usable : Math.min(usable, other.promptLogProbs.size()));
+        }
+
+        /** The part of a common prefix whose logits this sequence does not need. */
+        private int usableLength(int common) {
+            return topLogProbs < 0 ? Math.min(common, prompt.length - 1) : common - 1;
+        }
+
+        /** The position at which this prompt leaves another sequence, computed or not. 0 for an equal prompt. */
+        private int branchFrom(Sequence other) {
+            int mismatch = Arrays.mismatch(prompt, other.prompt);
+            return mismatch < 0 ? 0 : usableLength(Math.max(mismatch, other.cache.commonPrefixLength(prompt)));
         }
     }
 
     private final VectorModel model;
     private final PrefixCache<Sequence> prefixCache;
+    private final boolean cachesPrefixes;
 
     /** @param prefixCacheBytes the size of the prefix cache in bytes */
     public VectorDecoder(VectorModel model, long prefixCacheBytes) {
         this.model = model;
         this.prefixCache = new PrefixCache<>(prefixCacheBytes, sequence -> {});
+        this.cachesPrefixes = prefixCacheBytes > 0;
+    }
+
+    /** The most bytes that the cache of a sequence with this many positions takes, with its snapshots. */
+    public static long cacheBytes(ModelSpec spec, int positions) {
+        return PagedCache.bytes(spec, positions, SNAPSHOTS);
     }
 
     @Override
@@ -73,15 +100,21 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
 
     @Override
     public PrefillResult prefill(Sequence sequence, Collection<Sequence> others, BooleanSupplier cancelled) {
+        if (sequence.cache.forgets() && sequence.cache.length() == 0) {
+            // A third prompt is likely to leave this one where this one leaves another, such as after a system message.
+            Sequence nearest = prefixCache.longestMatch(others, sequence::branchFrom, MIN_SAVED_TOKENS - 1);
+            sequence.branchPoint = nearest == null ? 0 : sequence.branchFrom(nearest);
+        }
         reusePrefix(sequence, others);
         int[] prompt = sequence.prompt;
         int from = sequence.cache.length();
-        int chunkLength = Math.min(prompt.length - from, PREFILL_CHUNK_TOKENS);
+        int chunkLength = sequence.cache.chunkEnd(prompt.length, snapshotPositions(sequence)) - from;
         if (chunkLength > 0) {
             model.forward(
                     List.of(new VectorModel.SequenceChunk(
                             sequence.cache, Arrays.copyOfRange(prompt, from, from + chunkLength))),
                     cancelled);
+            snapshotIfReached(sequence, from + 1);
             int firstLogitRow = sequence.topLogProbs < 0 ? prompt.length - 1 - from : 0;
             model.logits(firstLogitRow, chunkLength, (logits, row) -> {
                 if (from + row + 1 == prompt.length) {
@@ -95,6 +128,22 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
                 chunkLength, sequence.logits == null ? null : sequence.logits.clone(), sequence.promptLogProbs);
     }
 
+    /** The positions that a sequence keeps reusable. 0 stands for none. */
+    private int[] snapshotPositions(Sequence sequence) {
+        int nextTurn = sequence.prompt.length - REWRITTEN_TOKENS;
+        return new int[] {
+            sequence.branchPoint, cachesPrefixes && nextTurn >= MIN_SAVED_TOKENS ? nextTurn : 0, sequence.prompt.length
+        };
+    }
+
+    /** Takes a snapshot if one of its positions is between {@code first} and the cache's length, inclusive. */
+    private void snapshotIfReached(Sequence sequence, int first) {
+        if (Arrays.stream(snapshotPositions(sequence))
+                .anyMatch(position -> first <= position && position <= sequence.cache.length())) {
+            sequence.cache.snapshot();
+        }
+    }
+
     private void reusePrefix(Sequence sequence, Collection<Sequence> others) {
         Sequence match = prefixCache.longestMatch(others, sequence::reusablePrefixLength, sequence.cache.length());
         if (match == null) {
@@ -102,6 +151,10 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
         }
         int positions = sequence.reusablePrefixLength(match);
         sequence.cache.copyPrefix(match.cache, positions);
+        if (positions < sequence.branchPoint && sequence.branchPoint < positions + MIN_SAVED_TOKENS) {
+            sequence.branchPoint = positions;
+        }
+        snapshotIfReached(sequence, positions);
         sequence.logits = positions == sequence.prompt.length ? match.logits : null;
         sequence.promptLogProbs.clear();
         if (sequence.topLogProbs >= 0) {
@@ -125,7 +178,7 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
     @Override
     public void finish(Sequence sequence) {
         long logitBytes = (long) spec().vocabSize() * Float.BYTES;
-        prefixCache.put(sequence, PagedCache.bytes(spec(), sequence.cache.length()) + logitBytes);
+        prefixCache.put(sequence, sequence.cache.bytes() + logitBytes);
     }
 
     @Override

@@ -20,30 +20,38 @@ final class Activations {
         }
     }
 
-    /** @param bias null for none */
-    void addBias(int row, float[] bias) {
-        for (int i = 0; bias != null && i < width; i++) {
-            values[row * stride + i] += bias[i];
+    /** The index in {@link #values} at which a row starts. */
+    int offset(int row) {
+        return row * stride;
+    }
+
+    static void scale(float[] x, int from, int count, float factor) {
+        for (int i = from; i < from + count; i++) {
+            x[i] *= factor;
         }
     }
 
-    void add(int row, Activations other) {
-        float[] sums = values;
-        float[] addends = other.values;
-        for (int i = row * stride; i < row * stride + width; i++) {
-            sums[i] += addends[i];
+    static double sumOfSquares(float[] x, int from, int count) {
+        double sum = 0;
+        for (int i = from; i < from + count; i++) {
+            sum += (double) x[i] * x[i];
         }
+        return sum;
     }
 
-    /** Applies RMSNorm to {@code weight.length} elements. May be used in place. */
-    static void rmsNorm(float[] from, int fromOffset, float[] weight, double epsilon, float[] into, int intoOffset) {
-        double sumOfSquares = 0;
+    /** Applies RMSNorm with the gain {@code weight + gainOffset} to {@code weight.length} elements. May be used in place. */
+    static void rmsNorm(
+            float[] from,
+            int fromOffset,
+            float[] weight,
+            float gainOffset,
+            double epsilon,
+            float[] into,
+            int intoOffset) {
+        float inverseRms =
+                (float) (1 / Math.sqrt(sumOfSquares(from, fromOffset, weight.length) / weight.length + epsilon));
         for (int i = 0; i < weight.length; i++) {
-            sumOfSquares += (double) from[fromOffset + i] * from[fromOffset + i];
-        }
-        float inverseRms = (float) (1 / Math.sqrt(sumOfSquares / weight.length + epsilon));
-        for (int i = 0; i < weight.length; i++) {
-            into[intoOffset + i] = from[fromOffset + i] * inverseRms * weight[i];
+            into[intoOffset + i] = from[fromOffset + i] * inverseRms * (weight[i] + gainOffset);
         }
     }
 }

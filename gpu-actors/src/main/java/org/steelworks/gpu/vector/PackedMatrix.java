@@ -113,34 +113,24 @@ final class PackedMatrix {
     }
 
     /**
-     * Computes one of the {@link #taskCount} tiles of {@code y = x W^T}. The row stride of {@code y} is the {@link #padded}
-     * number of output features.
+     * Computes one of the {@link #taskCount} tiles of {@code out = in W^T}.
+     *
+     * @param column the first of the columns of {@code out} that receive the {@link #padded} output features
+     * @param accumulate whether the product is added to {@code out}, which int8 does not allow
      */
-    void multiply(int task, float[] x, int xStride, int rows, float[] y) {
-        multiply(task, x, xStride, rows, y, false);
-    }
-
-    /** @param accumulate whether the product is added to {@code y}, which int8 does not allow */
-    void multiply(int task, float[] x, int xStride, int rows, float[] y, boolean accumulate) {
+    void multiply(int task, Activations in, int rows, Activations out, int column, boolean accumulate) {
         Kernels kernels = KernelChoice.current(format);
-        int stride = panels.length * Kernels.PANEL;
+        float[] y = out.values;
         if (rows == 1) {
             int first = 2 * task;
             int second = Math.min(first + 1, panels.length - 1);
+            int y0 = column + first * Kernels.PANEL;
+            int y1 = column + second * Kernels.PANEL;
             if (!accumulate) {
-                Arrays.fill(y, first * Kernels.PANEL, (second + 1) * Kernels.PANEL, 0);
+                Arrays.fill(y, y0, y1 + Kernels.PANEL, 0);
             }
-            kernels.multiplyTwoPanels(
-                    panels[first],
-                    panels[second],
-                    0,
-                    inFeatures,
-                    x,
-                    0,
-                    y,
-                    first * Kernels.PANEL,
-                    second * Kernels.PANEL);
-            applyScales(y, 0, first * Kernels.PANEL, (second + 1) * Kernels.PANEL);
+            kernels.multiplyTwoPanels(panels[first], panels[second], 0, inFeatures, in.values, 0, y, y0, y1);
+            applyScales(y, column, first * Kernels.PANEL, (second + 1) * Kernels.PANEL);
             return;
         }
         int blocks = (rows + BLOCK_ROWS - 1) / BLOCK_ROWS;
@@ -148,21 +138,22 @@ final class PackedMatrix {
         int from = task % blocks * BLOCK_ROWS;
         int to = Math.min(rows, from + BLOCK_ROWS);
         for (int row = from; !accumulate && row < to; row++) {
-            Arrays.fill(y, row * stride + output, row * stride + output + Kernels.PANEL, 0);
+            int y0 = out.offset(row) + column + output;
+            Arrays.fill(y, y0, y0 + Kernels.PANEL, 0);
         }
         kernels.multiply(
                 panels[task / blocks],
                 0,
                 inFeatures,
-                x,
-                from * xStride,
-                xStride,
+                in.values,
+                in.offset(from),
+                in.stride,
                 to - from,
                 y,
-                from * stride + output,
-                stride);
+                out.offset(from) + column + output,
+                out.stride);
         for (int row = from; row < to; row++) {
-            applyScales(y, row * stride, output, output + Kernels.PANEL);
+            applyScales(y, out.offset(row) + column, output, output + Kernels.PANEL);
         }
     }
 

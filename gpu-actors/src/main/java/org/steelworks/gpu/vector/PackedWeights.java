@@ -73,9 +73,9 @@ public final class PackedWeights {
         }
     }
 
-    /** Returns whether the CPU decoder can run this model, which requires a SwiGLU feed-forward and a CPU with FMA. */
+    /** Returns whether the CPU decoder can run this model, which requires a gated MLP and a CPU with FMA. */
     public static boolean supports(ModelSpec spec) {
-        return spec.feedForward().isSwiGlu() && !spec.needsGeneralBlock(spec.maxPositions()) && KernelChoice.hasFma();
+        return spec.feedForward().isSwiGlu() && KernelChoice.hasFma();
     }
 
     /** Heap bytes of a model whose matrices all have this format. */
@@ -110,7 +110,10 @@ public final class PackedWeights {
                 source.read(parameter, (long) first * width, bytes.clear().limit(count * width * Float.BYTES));
                 bytes.clear().asFloatBuffer().get(into, 0, count * width);
             };
-            if (matrix == null) {
+            if (parameter.shape().rank() == 3) {
+                reader.read(0, 1, rows);
+                transposeTaps(rows, (int) parameter.shape().extent(0), vectors.get(parameter.name()));
+            } else if (matrix == null) {
                 reader.read(0, 1, vectors.get(parameter.name()));
             } else {
                 matrix.fill(reader, rows);
@@ -121,6 +124,14 @@ public final class PackedWeights {
         }
         if (table.elements() > SMALL_MODEL_PARAMETERS) {
             awaitVectorKernels();
+        }
+    }
+
+    /** Changes the layout of a convolution's taps from [channel][tap] to [tap][channel]. */
+    private static void transposeTaps(float[] from, int channels, float[] into) {
+        int taps = into.length / channels;
+        for (int i = 0; i < into.length; i++) {
+            into[i] = from[i % channels * taps + i / channels];
         }
     }
 

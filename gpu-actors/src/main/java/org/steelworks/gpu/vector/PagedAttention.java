@@ -2,6 +2,7 @@ package org.steelworks.gpu.vector;
 
 import java.util.Arrays;
 import org.steelworks.core.spec.AttentionSpec;
+import org.steelworks.core.spec.ModelSpec;
 
 /**
  * Causal attention for up to {@link #QUERY_BLOCK_SIZE} consecutive query tokens over a {@link PagedCache}. It holds scratch
@@ -20,28 +21,35 @@ final class PagedAttention {
     private final float[] outputs;
     private float[] scores = {};
 
-    PagedAttention(AttentionSpec spec) {
+    PagedAttention(ModelSpec model) {
+        AttentionSpec spec = model.attention();
         this.headSize = spec.headSize();
         this.queryHeadsPerKvHead = spec.heads() / spec.kvHeads();
         this.paddedHeadSize = PackedMatrix.padded(headSize);
-        this.scale = (float) (1 / Math.sqrt(headSize));
+        this.scale = (float) model.attentionScale();
         this.queries = new float[QUERY_BLOCK_SIZE * queryHeadsPerKvHead * headSize];
         this.softmaxSums = new float[QUERY_BLOCK_SIZE * queryHeadsPerKvHead];
         this.outputs = new float[QUERY_BLOCK_SIZE * queryHeadsPerKvHead * paddedHeadSize];
     }
 
     /**
-     * Replaces the queries of one KV head's group with their attention outputs.
+     * Replaces the queries of one KV head's group with their attention outputs. The cache must already hold the keys and
+     * values of all the span's tokens.
      *
-     * @param position the first token's position. The cache must already hold the keys and values of all the tokens.
-     * @param offset the offset of the first token's row in {@code heads}
+     * @param window the number of positions that a query sees, or 0 for all. Pages before the window are not read
      */
-    void attend(
-            PagedCache cache, int layer, int kvHead, int position, int tokens, float[] heads, int offset, int stride) {
+    void attend(Pass.Span span, int layer, int window, int kvHead, Activations queryRows) {
         Kernels kernels = KernelChoice.current(WeightFormat.FP32);
+        PagedCache cache = span.cache();
+        float[] heads = queryRows.values;
+        int stride = queryRows.stride;
+        int tokens = span.tokens();
         int rows = tokens * queryHeadsPerKvHead;
-        int first = offset + kvHead * queryHeadsPerKvHead * headSize;
-        int length = position + tokens;
+        int first = queryRows.offset(span.row()) + kvHead * queryHeadsPerKvHead * headSize;
+        // The scores start with a page, so the order of their sums does not depend on the span.
+        int firstPage = PagedCache.firstVisible(window, span.position()) / PagedCache.PAGE_SIZE;
+        int start = firstPage * PagedCache.PAGE_SIZE;
+        int length = span.position() + tokens - start;
         int width = PackedMatrix.padded(length);
         if (scores.length < rows * width) {
             scores = new float[2 * rows * width];
@@ -56,21 +64,20 @@ final class PagedAttention {
         }
         Arrays.fill(scores, 0, rows * width, 0);
         for (int from = 0; from < length; from += PagedCache.PAGE_SIZE) {
-            int[] page = cache.page(from / PagedCache.PAGE_SIZE, layer);
+            int[] page = cache.page(firstPage + from / PagedCache.PAGE_SIZE, layer);
             kernels.multiply(page, cache.keyOffset(kvHead), headSize, queries, 0, headSize, rows, scores, from, width);
         }
         for (int row = 0; row < rows; row++) {
-            // Apply the causal mask. Masked positions get a weight of exactly 0, so they do not affect the output.
-            Arrays.fill(
-                    scores,
-                    row * width + position + row / queryHeadsPerKvHead + 1,
-                    (row + 1) * width,
-                    Float.NEGATIVE_INFINITY);
+            // Masked positions get a weight of exactly 0, so they do not affect the output.
+            int position = span.position() + row / queryHeadsPerKvHead;
+            int visible = PagedCache.firstVisible(window, position);
+            Arrays.fill(scores, row * width, row * width + visible - start, Float.NEGATIVE_INFINITY);
+            Arrays.fill(scores, row * width + position + 1 - start, (row + 1) * width, Float.NEGATIVE_INFINITY);
             softmaxSums[row] = exponentiate(kernels, row * width, width);
         }
         Arrays.fill(outputs, 0);
         for (int from = 0; from < length; from += PagedCache.PAGE_SIZE) {
-            int[] page = cache.page(from / PagedCache.PAGE_SIZE, layer);
+            int[] page = cache.page(firstPage + from / PagedCache.PAGE_SIZE, layer);
             int positions = Math.min(PagedCache.PAGE_SIZE, length - from);
             for (int e = 0; e < headSize; e += Kernels.PANEL) {
                 int valueOffset = cache.valueOffset(kvHead, e / Kernels.PANEL);

@@ -140,9 +140,7 @@ public class ModelFamiliesGoldenTest {
                 decoder.logits(MicroBatch.of(longs, longs, BATCH_SIZE), deviceWeights, logits, () -> false);
                 checkLogits("logits", floats(logits), 0);
                 checkKvCacheDecoding(decoder, deviceWeights);
-                if (PackedWeights.supports(table.spec())) {
-                    checkCpuDecoder(weights);
-                }
+                checkCpuDecoder(weights);
                 FlatVectors plain = gradient(decoder, weights, BATCH_SIZE, 0);
                 checkGradient("gradient", plain);
                 checkGradient(

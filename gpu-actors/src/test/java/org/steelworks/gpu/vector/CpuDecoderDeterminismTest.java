@@ -19,12 +19,16 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.digest.DigestStream;
+import org.steelworks.core.model.LoraAdapter;
 import org.steelworks.core.model.ParameterInit;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.Bfloat16;
 import org.steelworks.gpu.fixture.InstalledJdks;
+import org.steelworks.gpu.fixture.TinyModels;
 
 /** Tests that the CPU decoder's logits are bit-identical for any chunk size, thread count, SIMD width and JDK. */
 class CpuDecoderDeterminismTest {
@@ -33,6 +37,9 @@ class CpuDecoderDeterminismTest {
      * machine.
      */
     private static final String EXPECTED_DIGEST = "cd4ba2528be5b8ed85342e36489eb113";
+
+    /** Recorded with the decoder of release 0.3.0, with which stored GRPO runs have sampled. */
+    private static final String RELEASED_ADAPTER_DIGEST = "d148f5fd626e9a4e9a0263334230e706";
 
     private static final int TOKENS = 150;
     /**
@@ -79,11 +86,16 @@ class CpuDecoderDeterminismTest {
     }
 
     private static List<float[]> logits(WeightFormat format, int chunkSize, int threads) throws IOException {
+        return logits(weights(format), PackedAdapter.NONE, chunkSize, threads);
+    }
+
+    private static List<float[]> logits(PackedWeights weights, PackedAdapter adapter, int chunkSize, int threads) {
+        ModelSpec spec = weights.spec();
         int[] ids =
-                IntStream.range(0, TOKENS).map(i -> i * i % SPEC.vocabSize()).toArray();
+                IntStream.range(0, TOKENS).map(i -> i * i % spec.vocabSize()).toArray();
         List<float[]> all = new ArrayList<>();
-        try (VectorModel model = new VectorModel(weights(format), threads)) {
-            PagedCache cache = new PagedCache(SPEC);
+        try (VectorModel model = new VectorModel(weights, adapter, threads)) {
+            PagedCache cache = new PagedCache(spec);
             for (int from = 0; from < TOKENS; from += chunkSize) {
                 int[] chunk = Arrays.copyOfRange(ids, from, Math.min(TOKENS, from + chunkSize));
                 model.forward(List.of(new VectorModel.SequenceChunk(cache, chunk)), () -> false);
@@ -96,11 +108,33 @@ class CpuDecoderDeterminismTest {
     private static String digest(int chunkSize, int threads) throws IOException {
         DigestStream digest = new DigestStream();
         for (WeightFormat format : WeightFormat.values()) {
-            for (float[] logits : logits(format, chunkSize, threads)) {
-                ByteBuffer bytes = ByteBuffer.allocate(logits.length * Float.BYTES);
-                bytes.asFloatBuffer().put(logits);
-                digest.put(bytes);
-            }
+            put(digest, logits(format, chunkSize, threads));
+        }
+        return digest.digest().hex();
+    }
+
+    private static void put(DigestStream digest, List<float[]> rows) {
+        for (float[] logits : rows) {
+            ByteBuffer bytes = ByteBuffer.allocate(logits.length * Float.BYTES);
+            bytes.asFloatBuffer().put(logits);
+            digest.put(bytes);
+        }
+    }
+
+    /** Covers adapters, biases that are not zero and gains that are not one, in fp32 and int8. */
+    private static String adapterDigest() throws IOException {
+        ModelSpec spec = SPEC.toBuilder()
+                .attentionBias(AttentionSpec.Bias.ALL)
+                .tied(true)
+                .build();
+        ParameterTable table = ParameterTable.of(spec.withLora(LoraSpec.allLinear(spec, 3, 5)));
+        PackedAdapter adapter = PackedAdapter.of(
+                LoraAdapter.read(table, PackedWeights.Source.of(TinyModels.weightsSeededByName(table))::read));
+        DigestStream digest = new DigestStream();
+        for (boolean int8 : new boolean[] {false, true}) {
+            PackedWeights weights = new PackedWeights(table.base(), int8);
+            weights.fill(PackedWeights.Source.of(TinyModels.weightsSeededByName(table.base())));
+            put(digest, logits(weights, adapter, TOKENS - 1, 1));
         }
         return digest.digest().hex();
     }
@@ -149,6 +183,11 @@ class CpuDecoderDeterminismTest {
             assertThat(runInChildProcess(jdk, "-XX:+TieredCompilation"))
                     .containsPattern("\\[(" + (x86 ? "8|16" : "4|8|16") + ")] \\[" + EXPECTED_DIGEST + "]$");
         }
+    }
+
+    @Test
+    void shouldKeepTheReleasedBitsWithAnAdapterAndBiases() throws IOException {
+        assertThat(adapterDigest()).isEqualTo(RELEASED_ADAPTER_DIGEST);
     }
 
     @Test

@@ -30,8 +30,20 @@ final class KvCacheRule {
     /** Returns the longest context whose KV cache fits in {@code bytes}. */
     static int maxContextLength(ModelSize size, long bytes) {
         int maxPositions = size.spec().maxPositions();
-        return bytes >= size.kvCacheBytes(maxPositions)
-                ? maxPositions
-                : (int) (bytes / size.kvCacheBytes(PAGE_TOKENS) * PAGE_TOKENS);
+        if (bytes >= size.kvCacheBytes(maxPositions)) {
+            return maxPositions;
+        }
+        // A bisection over pages, because windows and states do not grow with the length.
+        int fitting = 0;
+        int tooMany = maxPositions / PAGE_TOKENS + 1;
+        while (tooMany - fitting > 1) {
+            int pages = (fitting + tooMany) >>> 1;
+            if (size.kvCacheBytes(pages * PAGE_TOKENS) <= bytes) {
+                fitting = pages;
+            } else {
+                tooMany = pages;
+            }
+        }
+        return fitting * PAGE_TOKENS;
     }
 }

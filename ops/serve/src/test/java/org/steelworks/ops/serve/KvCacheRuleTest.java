@@ -2,8 +2,11 @@ package org.steelworks.ops.serve;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.core.spec.BlockSpec;
+import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.inference.ModelSize;
@@ -35,5 +38,17 @@ class KvCacheRuleTest {
         assertThat(KvCacheRule.maxContextLength(size, bytes)).isBetween(37_000, 37_200);
         assertThat(KvCacheRule.maxContextLength(size, KvCacheRule.bytes(size, 8, 4 * GIB)))
                 .isEqualTo(1024);
+    }
+
+    @Test
+    void shouldCountAWindowOnlyOnce() {
+        BlockSpec alternating = BlockSpec.builder()
+                .layerTypes(List.of(LayerType.SLIDING_ATTENTION, LayerType.FULL_ATTENTION))
+                .build();
+        ModelSize windowed =
+                ModelSize.of(spec.toBuilder().window(512).blocks(alternating).build(), false, ModelDevice.cpu(1));
+
+        // The full layers take 32 KiB per token. The window and its three snapshots take less than five windows.
+        assertThat(KvCacheRule.maxContextLength(windowed, GIB)).isBetween(32_768 - 5 * 512, 32_768 - 512);
     }
 }

@@ -1,0 +1,25 @@
+package org.steelworks.gpu.vector;
+
+import org.steelworks.core.spec.BlockSpec;
+
+/** The core of SwiGLU and GeGLU. */
+final class GatedMlpCore implements Core {
+    private final Workspace workspace;
+    private final Gating.Curve curve;
+    private final int upColumn;
+
+    GatedMlpCore(Workspace workspace, Projection in) {
+        this.workspace = workspace;
+        this.curve = workspace.spec.blocks().has(BlockSpec.Option.GELU) ? Gating.Curve.GELU : Gating.Curve.SILU;
+        this.upColumn = in.column(workspace.spec.feedForward().innerSize());
+    }
+
+    @Override
+    public void forward(Pass pass, Activations z, Activations u) {
+        workspace.threads.run(pass.rows(), (row, thread) -> {
+            Gating gating = workspace.gating(thread);
+            int gate = z.offset(row);
+            gating.multiply(curve, z.values, gate, z.values, gate + upColumn, u.values, u.offset(row), u.width);
+        });
+    }
+}
