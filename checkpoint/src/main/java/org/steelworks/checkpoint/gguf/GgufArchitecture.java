@@ -1,58 +1,54 @@
 package org.steelworks.checkpoint.gguf;
 
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.core.family.GgufMapping;
+import org.steelworks.core.family.GgufMapping.Feature;
+import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.spec.AttentionSpec;
+import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RopeSpec;
 
-/** Maps a model to the llama.cpp architecture that computes the same function. Pure. */
+/** Describes a model to the llama.cpp architecture that its family names. Pure. */
 public final class GgufArchitecture {
 
-    private static final String LLAMA = "llama";
-    private static final int YARN_BETA_FAST = 32;
-    private static final int YARN_BETA_SLOW = 1;
+    /** The epsilon with which transformers normalizes the queries and keys of the delta rule. */
+    private static final double DELTA_RULE_EPSILON = 1e-6;
 
     private final ModelSpec spec;
-    private final String name;
+    private final GgufMapping mapping;
+    private final GgufRope rope;
 
-    private GgufArchitecture(ModelSpec spec, String name) {
+    private GgufArchitecture(ModelSpec spec, GgufMapping mapping) {
         this.spec = spec;
-        this.name = name;
+        this.mapping = mapping;
+        this.rope = new GgufRope(spec, mapping);
     }
 
     /**
      * Chooses the architecture.
      *
-     * @throws FormatException if llama.cpp has none for this model; the message names the setting
+     * @throws FormatException if llama.cpp would compute the model differently; the message names the setting
      */
     public static GgufArchitecture of(ModelSpec spec) {
         FeedForwardSpec feedForward = spec.feedForward();
-        RopeSpec rope = spec.rope();
-        AttentionSpec attention = spec.attention();
-        boolean llama3 = rope.scaling() == RopeSpec.Scaling.LLAMA3;
         rejectIf(
                 feedForward.kind() != FeedForwardKind.RAW,
                 "FFN_type " + feedForward.kind().key() + ", a mixture of experts of Steel-LLM");
         rejectIf(
                 feedForward.mlp() != MlpKind.RAW,
                 "mlp_type " + feedForward.mlp().key());
-        if (rope.scaling() == RopeSpec.Scaling.YARN) {
-            rejectIf(rope.fastTurns() != YARN_BETA_FAST, "YaRN with a beta_fast other than " + YARN_BETA_FAST);
-            rejectIf(rope.slowTurns() != YARN_BETA_SLOW, "YaRN with a beta_slow other than " + YARN_BETA_SLOW);
-            rejectIf(!rope.truncate(), "YaRN with truncate set to false");
-        }
-        if (attention.qkNorm()) {
-            rejectIf(attention.bias() != AttentionSpec.Bias.NONE, "Qwen3 with attention_bias");
-            rejectIf(llama3, "Qwen3 with rope_type llama3");
-            return new GgufArchitecture(spec, "qwen3");
-        }
-        // llama.cpp's qwen2 architecture supports neither head_dim nor rope_freqs. Its llama architecture supports
-        // both, as well as attention biases.
-        boolean qwen2 = spec.family().equals(ModelSpec.QWEN2) && !spec.hasCustomHeadDim() && !llama3;
-        return new GgufArchitecture(spec, qwen2 ? "qwen2" : LLAMA);
+        GgufArchitecture architecture =
+                new GgufArchitecture(spec, ModelFamilies.of(spec).gguf(spec));
+        architecture.check();
+        return architecture;
     }
 
     private static void rejectIf(boolean unsupported, String feature) {
@@ -62,59 +58,129 @@ public final class GgufArchitecture {
         }
     }
 
+    private void check() {
+        mapping.unsupported().forEach(setting -> refuseIf(true, setting));
+        BlockSpec blocks = spec.blocks();
+        refuseIf(
+                spec.attention().bias() == AttentionSpec.Bias.ALL && !mapping.has(Feature.ATTENTION_BIAS),
+                "attention_bias");
+        refuseIf(spec.feedForward().bias() && !mapping.has(Feature.MLP_BIAS), "mlp_bias");
+        refuseIf(
+                spec.hasCustomHeadDim() && !mapping.has(Feature.CUSTOM_HEAD_DIM),
+                "a head_dim other than hidden_size / num_attention_heads");
+        if (spec.hasLayer(LayerType.CONV)) {
+            refuseIf(blocks.has(BlockSpec.Option.CONV_BIAS), "conv_bias");
+            refuseIf(blocks.convTaps() == 1, "conv_L_cache 1");
+        }
+        if (spec.hasLayer(LayerType.LINEAR_ATTENTION)) {
+            refuseIf(
+                    blocks.deltaRule().keySize() != blocks.deltaRule().valueSize(),
+                    "a linear_value_head_dim other than linear_key_head_dim");
+            refuseIf(blocks.convTaps() == 1, "linear_conv_kernel_dim 1");
+            // llama.cpp has one epsilon for both kinds of norms
+            refuseIf((float) spec.rmsNormEps() != (float) DELTA_RULE_EPSILON, "an rms_norm_eps other than 1e-6");
+        }
+        rope.check(this::refuseIf);
+    }
+
+    private void refuseIf(boolean unsupported, String setting) {
+        rejectIf(unsupported, spec.family() + " with " + setting);
+    }
+
+    /** Returns what the user must know about the file's context length, one sentence each. */
+    public List<String> notes() {
+        List<String> notes = new ArrayList<>();
+        if (contextLength() < spec.maxPositions()) {
+            notes.add("the file's context length is the sliding_window of " + contextLength()
+                    + " tokens, because llama.cpp does not apply the window");
+        }
+        if (spec.rope().scaling() == RopeSpec.Scaling.LONGROPE) {
+            notes.add("keep llama.cpp's context within the original_max_position_embeddings of "
+                    + spec.rope().originalPositions() + " tokens: with a longer one, it uses LongRoPE's long factors"
+                    + " even for short texts");
+        }
+        return notes;
+    }
+
     ModelSpec spec() {
         return spec;
     }
 
-    String name() {
-        return name;
+    GgufMapping mapping() {
+        return mapping;
     }
 
-    /** Whether RoPE rotates adjacent elements of a head. Transformers pairs the head's two halves instead. */
-    boolean rotatesAdjacentPairs() {
-        return name.equals(LLAMA);
+    GgufRope rope() {
+        return rope;
+    }
+
+    String name() {
+        return mapping.architecture();
+    }
+
+    private int contextLength() {
+        boolean ignoresWindow = spec.hasLayer(LayerType.SLIDING_ATTENTION) && !mapping.has(Feature.WINDOWS);
+        return ignoresWindow ? Math.min(spec.maxPositions(), spec.attention().window()) : spec.maxPositions();
     }
 
     void writeMetadata(GgufHeader header) {
+        String name = name();
         AttentionSpec attention = spec.attention();
         header.putUint32(name + ".vocab_size", spec.vocabSize());
         header.putUint32(name + ".block_count", spec.layers());
-        header.putUint32(name + ".context_length", spec.maxPositions());
+        header.putUint32(name + ".context_length", contextLength());
         header.putUint32(name + ".embedding_length", spec.hiddenSize());
         header.putUint32(name + ".feed_forward_length", spec.feedForward().innerSize());
         header.putUint32(name + ".attention.head_count", attention.heads());
-        header.putUint32(name + ".attention.head_count_kv", attention.kvHeads());
+        if (spec.hasLayer(LayerType.CONV)) {
+            // llama.cpp recognizes a convolution layer by its lack of heads
+            header.putIntegers(
+                    name + ".attention.head_count_kv",
+                    layersOf(LayerType.CONV).stream()
+                            .map(convolution -> convolution ? 0 : attention.kvHeads())
+                            .toList());
+            header.putUint32(name + ".shortconv.l_cache", spec.blocks().convTaps());
+        } else {
+            header.putUint32(name + ".attention.head_count_kv", attention.kvHeads());
+        }
         header.putUint32(name + ".attention.key_length", attention.headSize());
         header.putUint32(name + ".attention.value_length", attention.headSize());
         header.putFloat(name + ".attention.layer_norm_rms_epsilon", spec.rmsNormEps());
-        header.putUint32(name + ".rope.dimension_count", attention.headSize());
-        RopeSpec rope = spec.rope();
-        header.putFloat(name + ".rope.freq_base", rope.theta());
-        if (rope.scaling() == RopeSpec.Scaling.LINEAR || rope.scaling() == RopeSpec.Scaling.YARN) {
-            header.putString(name + ".rope.scaling.type", rope.scaling().key());
-            header.putFloat(name + ".rope.scaling.factor", rope.factor());
+        rope.writeMetadata(header);
+        if (mapping.has(Feature.WINDOWS) && spec.hasLayer(LayerType.SLIDING_ATTENTION)) {
+            header.putUint32(name + ".attention.sliding_window", attention.window());
+            header.putBooleans(name + ".attention.sliding_window_pattern", layersOf(LayerType.SLIDING_ATTENTION));
         }
-        if (rope.scaling() == RopeSpec.Scaling.YARN) {
-            header.putUint32(name + ".rope.scaling.original_context_length", rope.originalPositions());
-            // llama.cpp multiplies this value by YaRN's default attention factor
-            double defaultFactor = 1 + 0.1 * StrictMath.log(Math.max(1, rope.factor()));
-            header.putFloat(name + ".rope.scaling.attn_factor", rope.attentionFactor() / defaultFactor);
+        if (mapping.has(Feature.MULTIPLIERS)) {
+            BlockSpec.Multipliers multipliers = spec.blocks().multipliers();
+            header.putFloat(name + ".attention.scale", spec.attentionScale());
+            header.putFloat(name + ".embedding_scale", multipliers.embedding());
+            header.putFloat(name + ".residual_scale", multipliers.residual());
+            header.putFloat(name + ".logit_scale", multipliers.logitDivisor());
+        }
+        if (spec.hasLayer(LayerType.LINEAR_ATTENTION)) {
+            writeDeltaRule(header);
         }
     }
 
-    /** The divisor of each RoPE frequency under Llama 3's scaling; empty for any other scaling. */
-    float[] ropeDivisors() {
-        RopeSpec rope = spec.rope();
-        int headSize = spec.attention().headSize();
-        float[] divisors = new float[rope.scaling() == RopeSpec.Scaling.LLAMA3 ? headSize / 2 : 0];
-        for (int pair = 0; pair < divisors.length; pair++) {
-            double wavelength = 2 * Math.PI * StrictMath.pow(rope.theta(), 2.0 * pair / headSize);
-            double rotations = rope.originalPositions() / wavelength;
-            double smoothFactor = rotations <= rope.slowTurns()
-                    ? 0
-                    : Math.min(1, (rotations - rope.slowTurns()) / (rope.fastTurns() - rope.slowTurns()));
-            divisors[pair] = (float) (1 / ((1 - smoothFactor) / rope.factor() + smoothFactor));
-        }
-        return divisors;
+    private void writeDeltaRule(GgufHeader header) {
+        String name = name();
+        BlockSpec.DeltaRule rule = spec.blocks().deltaRule();
+        header.putUint32(name + ".ssm.conv_kernel", spec.blocks().convTaps());
+        header.putUint32(name + ".ssm.state_size", rule.keySize());
+        header.putUint32(name + ".ssm.group_count", rule.keyHeads());
+        header.putUint32(name + ".ssm.time_step_rank", rule.valueHeads());
+        header.putUint32(name + ".ssm.inner_size", Math.toIntExact(rule.valueWidth()));
+        List<Boolean> recurrent = layersOf(LayerType.LINEAR_ATTENTION);
+        header.putBooleans(name + ".attention.recurrent_layers", recurrent);
+        // for versions of llama.cpp that do not read the list
+        header.putUint32(name + ".full_attention_interval", recurrent.indexOf(false) + 1);
+    }
+
+    /** For each layer, whether it has this type. */
+    private List<Boolean> layersOf(LayerType type) {
+        return IntStream.range(0, spec.layers())
+                .mapToObj(layer -> spec.layerType(layer) == type)
+                .toList();
     }
 }

@@ -49,7 +49,7 @@ public record GgufExport(
             store.rename(temporary, name);
             store.syncFolder("");
             long f16FallbackCount = tensors.stream()
-                    .filter(tensor -> tensor.shape().rank() > 1 && tensor.type() != type)
+                    .filter(tensor -> tensor.type() == GgufType.F16 && type != GgufType.F16)
                     .count();
             return new Report(bytes, (int) f16FallbackCount);
         } catch (IOException | RuntimeException e) {

@@ -52,6 +52,11 @@ final class GgufHeader {
         values.forEach(this::writeString);
     }
 
+    void putBooleans(String key, List<Boolean> values) {
+        writeArrayHeader(key, BOOL, values.size());
+        values.forEach(value -> body.write(value ? 1 : 0));
+    }
+
     void putFloats(String key, List<Float> values) {
         writeArrayHeader(key, FLOAT32, values.size());
         values.forEach(value -> writeInt32(Float.floatToRawIntBits(value)));

@@ -1,101 +1,159 @@
 package org.steelworks.checkpoint.gguf;
 
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.core.family.GgufMapping;
+import org.steelworks.core.family.GgufMapping.Feature;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.Block;
+import org.steelworks.core.spec.BlockSpec;
+import org.steelworks.core.spec.LoraSpec;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ModuleRole;
 import org.steelworks.core.tensor.Shape;
 
-/** Gives a model's parameters their GGUF names, types and row order. Weights are read only when a tensor is read. */
+/** Gives a model's parameters their GGUF names, types, order and values. Weights are read only when a tensor is read. */
 final class GgufTensors {
 
     private static final int CHUNK_ELEMENTS = 1 << 18;
-    private static final Pattern PARAMETER_NAME =
-            Pattern.compile("(?:model\\.layers\\.(\\d+)\\.)?(.+)(\\.weight|\\.bias)");
-    private static final Map<String, String> GGUF_NAMES = Map.ofEntries(
-            Map.entry("model.embed_tokens", "token_embd"),
-            Map.entry("model.norm", "output_norm"),
-            Map.entry("lm_head", "output"),
-            Map.entry("input_layernorm", "attn_norm"),
-            Map.entry("post_attention_layernorm", "ffn_norm"),
-            Map.entry("self_attn.q_proj", "attn_q"),
-            Map.entry("self_attn.k_proj", "attn_k"),
-            Map.entry("self_attn.v_proj", "attn_v"),
-            Map.entry("self_attn.o_proj", "attn_output"),
-            Map.entry("self_attn.q_norm", "attn_q_norm"),
-            Map.entry("self_attn.k_norm", "attn_k_norm"),
-            Map.entry("mlp.gate_proj", "ffn_gate"),
-            Map.entry("mlp.up_proj", "ffn_up"),
-            Map.entry("mlp.down_proj", "ffn_down"));
-    private static final Set<String> ROPE_PROJECTIONS = Set.of("attn_q", "attn_k");
+    private static final String WEIGHT = ".weight";
 
-    private GgufTensors() {}
+    private final ModelSpec spec;
+    private final GgufMapping mapping;
+    private final ParameterTable table;
+    private final WeightSource weights;
+    private final GgufType matrixType;
+    private final List<GgufTensor> tensors = new ArrayList<>();
+
+    private GgufTensors(GgufArchitecture architecture, WeightSource weights, GgufType matrixType) {
+        this.spec = architecture.spec();
+        this.mapping = architecture.mapping();
+        this.table = ParameterTable.of(spec);
+        this.weights = weights;
+        this.matrixType = matrixType;
+    }
 
     /**
-     * Returns the tensors, sorted by name. Vectors stay in f32. A matrix falls back to f16 if its row length is not a
-     * multiple of the type's block size.
+     * Returns the tensors, sorted by name. Vectors and convolutions stay in f32. A matrix falls back to f16 if its row
+     * length is not a multiple of the type's block size.
      */
     static List<GgufTensor> of(GgufArchitecture architecture, WeightSource weights, GgufType type) {
-        List<GgufTensor> tensors = new ArrayList<>();
-        for (Parameter parameter : ParameterTable.of(architecture.spec()).parameters()) {
-            tensors.add(tensor(architecture, parameter, weights, type));
-        }
-        float[] divisors = architecture.ropeDivisors();
-        if (divisors.length > 0) {
-            tensors.add(new GgufTensor(
-                    "rope_freqs.weight", Shape.of(divisors.length), GgufType.F32, divisors.length, (first, out) -> {
-                        for (float divisor : divisors) {
-                            out.putFloat(divisor);
-                        }
-                    }));
-        }
-        tensors.sort(Comparator.comparing(GgufTensor::name));
-        return tensors;
+        GgufTensors all = new GgufTensors(architecture, weights, type);
+        all.addParameters();
+        architecture.rope().divisors().forEach(all::addConstants);
+        all.tensors.sort(Comparator.comparing(GgufTensor::name));
+        return all.tensors;
     }
 
-    private static GgufTensor tensor(
-            GgufArchitecture architecture, Parameter parameter, WeightSource weights, GgufType requestedType) {
-        Matcher matcher = PARAMETER_NAME.matcher(parameter.name());
-        String ggufModule = matcher.matches() ? GGUF_NAMES.get(matcher.group(2)) : null;
-        if (ggufModule == null) {
-            throw new FormatException("the model cannot be exported as GGUF because llama.cpp has no tensor for "
-                    + parameter.name() + ": export it without --format gguf");
+    private void addConstants(String name, List<Double> values) {
+        tensors.add(new GgufTensor(
+                name,
+                Shape.of(values.size()),
+                GgufType.F32,
+                values.size(),
+                (first, out) -> values.forEach(value -> out.putFloat(value.floatValue()))));
+    }
+
+    private void addParameters() {
+        Parameter embedding = table.find("model.embed_tokens.weight");
+        tensors.add(whole("token_embd.weight", embedding));
+        if (!spec.tied() || mapping.has(Feature.SEPARATE_HEAD)) {
+            tensors.add(whole("output.weight", spec.tied() ? embedding : table.find("lm_head.weight")));
         }
-        String name = (matcher.group(1) == null ? "" : "blk." + matcher.group(1) + ".") + ggufModule + matcher.group(3);
-        Shape shape = parameter.shape();
-        int rowLength = shape.rank() == 1 ? 1 : Math.toIntExact(shape.extent(1));
-        GgufType type = shape.rank() == 1
-                ? GgufType.F32
-                : requestedType.supportsRowLength(rowLength) ? requestedType : GgufType.F16;
-        GgufTensor.Values values = (first, out) -> weights.read(parameter, first, out);
-        if (architecture.rotatesAdjacentPairs() && ROPE_PROJECTIONS.contains(ggufModule)) {
-            int headSize = architecture.spec().attention().headSize();
-            return new GgufTensor(name, shape, type, headSize * rowLength, interleaved(values, headSize));
+        tensors.add(gain(whole(mapping.name(ModuleRole.FINAL_NORM) + WEIGHT, table.find(spec.finalNormWeight()))));
+        for (int layer = 0; layer < spec.layers(); layer++) {
+            for (Block block : Block.of(spec, layer)) {
+                addBlock(layer, block);
+            }
         }
-        return new GgufTensor(name, shape, type, Math.max(1, CHUNK_ELEMENTS / rowLength) * rowLength, values);
+    }
+
+    private void addBlock(int layer, Block block) {
+        List<Block.Tensor> own = new ArrayList<>(block.coreParameters());
+        block.preNorm().ifPresent(own::add);
+        block.postNorm().ifPresent(own::add);
+        for (Block.Tensor tensor : own) {
+            add(
+                    layer,
+                    tensor.role(),
+                    tensor.name().substring(spec.blocks().name(tensor.role()).length()));
+        }
+        for (Block.Linear linear : block.linears()) {
+            add(layer, linear.role(), WEIGHT);
+            if (linear.hasBias()) {
+                add(layer, linear.role(), ".bias");
+            }
+        }
+    }
+
+    private void add(int layer, ModuleRole role, String suffix) {
+        Parameter parameter = table.find(LoraSpec.module(layer, spec.blocks().name(role)) + suffix);
+        String prefix = "blk." + layer + ".";
+        if (role == ModuleRole.GATE_UP && !mapping.has(Feature.FUSED_MLP)) {
+            long half = parameter.shape().extent(0) / 2;
+            tensors.add(rows(prefix + mapping.name(ModuleRole.GATE) + suffix, parameter, 0, half));
+            tensors.add(rows(prefix + mapping.name(ModuleRole.UP) + suffix, parameter, half, half));
+        } else {
+            tensors.add(transformed(role, whole(prefix + mapping.name(role) + suffix, parameter)));
+        }
+    }
+
+    private GgufTensor transformed(ModuleRole role, GgufTensor tensor) {
+        BlockSpec.DeltaRule rule = spec.blocks().deltaRule();
+        int headSize = spec.attention().headSize();
+        return switch (role) {
+            case MIXER_PRE_NORM, MIXER_POST_NORM, MLP_PRE_NORM, MLP_POST_NORM, KEY_NORM -> gain(tensor);
+            case QUERY_NORM -> gain(tensor).map(gain -> gain * mapping.queryFactor());
+            case QUERY, KEY ->
+                mapping.has(Feature.ADJACENT_PAIRS)
+                        ? tensor.reorderRows(headSize, row -> row / 2 + row % 2 * (headSize / 2))
+                        : tensor;
+            case DELTA_QUERY_KEY_VALUE, DELTA_TAPS -> {
+                // all heads have one size, and the values follow the queries and keys
+                int before = 2 * rule.keyHeads();
+                yield tensor.reorderGroups(
+                        rule.valueSize(), head -> head < before ? head : before + valueHead(head - before));
+            }
+            case DELTA_GATE -> tensor.reorderGroups(rule.valueSize(), this::valueHead);
+            case DELTA_STRENGTH, DELTA_STEP, DELTA_STEP_BIAS -> tensor.reorderGroups(1, this::valueHead);
+            case DELTA_LOG_RATE -> tensor.reorderGroups(1, this::valueHead).map(logRate -> -StrictMath.exp(logRate));
+            case DELTA_OUT -> tensor.reorderColumns(rule.valueSize(), this::valueHead);
+            default -> tensor;
+        };
     }
 
     /**
-     * Permutes Q or K rows from the rotate-half RoPE layout to the interleaved layout. Each read covers one attention
-     * head.
+     * The model's index of a value head of the file. In llama.cpp the value heads cycle through the key heads. In
+     * transformers, consecutive ones share a key head.
      */
-    private static GgufTensor.Values interleaved(GgufTensor.Values values, int headSize) {
-        return (first, out) -> {
-            ByteBuffer head = ByteBuffer.allocate(out.remaining()).order(ByteOrder.LITTLE_ENDIAN);
-            values.read(first, head);
-            int rowBytes = head.capacity() / headSize;
-            for (int row = 0; row < headSize; row++) {
-                out.put(head.array(), (row / 2 + row % 2 * (headSize / 2)) * rowBytes, rowBytes);
-            }
-        };
+    private int valueHead(int index) {
+        BlockSpec.DeltaRule rule = spec.blocks().deltaRule();
+        return index % rule.keyHeads() * (rule.valueHeads() / rule.keyHeads()) + index / rule.keyHeads();
+    }
+
+    /** llama.cpp stores the gain of a norm, without an offset. */
+    private GgufTensor gain(GgufTensor tensor) {
+        float offset = spec.blocks().gainOffset();
+        return offset == 0 ? tensor : tensor.map(weight -> weight + offset);
+    }
+
+    private GgufTensor whole(String name, Parameter parameter) {
+        return rows(name, parameter, 0, parameter.shape().extent(0));
+    }
+
+    /** Some rows of a parameter. The taps of a convolution lose their middle axis, whose length is 1. */
+    private GgufTensor rows(String name, Parameter parameter, long firstRow, long rows) {
+        int rank = parameter.shape().rank();
+        int rowLength = Math.toIntExact(parameter.length() / parameter.shape().extent(0));
+        GgufType type = rank != 2 ? GgufType.F32 : matrixType.supportsRowLength(rowLength) ? matrixType : GgufType.F16;
+        return new GgufTensor(
+                name,
+                rank == 1 ? Shape.of(rows) : Shape.of(rows, rowLength),
+                type,
+                Math.max(1, CHUNK_ELEMENTS / rowLength) * rowLength,
+                (first, out) -> weights.read(parameter, firstRow * rowLength + first, out));
     }
 }

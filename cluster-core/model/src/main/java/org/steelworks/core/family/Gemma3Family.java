@@ -3,6 +3,7 @@ package org.steelworks.core.family;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import java.util.Objects;
+import org.steelworks.core.family.GgufMapping.Feature;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
@@ -80,5 +81,14 @@ final class Gemma3Family extends BlockFamily {
         LayerConfig.writeWindow(spec, config);
         RopeConfig.write(spec.rope(), config);
         RopeConfig.writeByLayerType(spec, config);
+    }
+
+    @Override
+    public GgufMapping gguf(ModelSpec spec) {
+        // llama.cpp takes a model with 62 layers for Gemma 3 27B.
+        int scalar = spec.layers() == 62
+                ? spec.hiddenSize() / spec.attention().heads()
+                : spec.attention().headSize();
+        return new GgufMapping("gemma3", Feature.CUSTOM_HEAD_DIM, Feature.WINDOWS).fixedQueryScalar(spec, scalar);
     }
 }

@@ -1,6 +1,7 @@
 package org.steelworks.core.family;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import org.steelworks.core.family.GgufMapping.Feature;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
@@ -40,5 +41,10 @@ class GraniteFamily extends BlockFamily {
                 .put("attention_multiplier", multipliers.attention())
                 .put("logits_scaling", multipliers.logitDivisor());
         RopeConfig.write(spec.rope(), config);
+    }
+
+    @Override
+    public GgufMapping gguf(ModelSpec spec) {
+        return GgufMapping.likeLlama("granite", Feature.MULTIPLIERS, Feature.OPTIONAL_ROPE);
     }
 }

@@ -66,4 +66,11 @@ final class Lfm2Family extends BlockFamily {
         config.put(ADJUSTS, false).put("block_ff_dim", spec.feedForward().innerSize());
         RopeConfig.write(spec.rope(), config);
     }
+
+    @Override
+    public GgufMapping gguf(ModelSpec spec) {
+        return new GgufMapping("lfm2")
+                .name(ModuleRole.FINAL_NORM, "token_embd_norm")
+                .needsLayers(spec, LayerType.CONV, LayerType.FULL_ATTENTION);
+    }
 }

@@ -2,6 +2,7 @@ package org.steelworks.core.family;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
+import org.steelworks.core.family.GgufMapping.Feature;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
@@ -65,5 +66,12 @@ final class Lfm3Family extends BlockFamily {
                 .put("use_attention_gate", spec.blocks().has(ModuleRole.HEAD_GATE));
         LayerConfig.writeWindow(spec, config);
         RopeConfig.writeByLayerType(spec, config);
+    }
+
+    @Override
+    public GgufMapping gguf(ModelSpec spec) {
+        return new GgufMapping("lfm3", Feature.CUSTOM_HEAD_DIM, Feature.WINDOWS, Feature.REQUIRED_ROPE_DIVISORS)
+                .needsLayers(spec, LayerType.CONV, LayerType.FULL_ATTENTION, LayerType.SLIDING_ATTENTION)
+                .refuseIf(!spec.blocks().has(ModuleRole.HEAD_GATE), "use_attention_gate set to false");
     }
 }

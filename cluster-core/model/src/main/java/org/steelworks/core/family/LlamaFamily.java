@@ -32,4 +32,9 @@ final class LlamaFamily extends ModelFamily {
                 .put("attention_bias", spec.attention().bias() == AttentionSpec.Bias.ALL)
                 .put("mlp_bias", spec.feedForward().bias());
     }
+
+    @Override
+    public GgufMapping gguf(ModelSpec spec) {
+        return GgufMapping.llama();
+    }
 }

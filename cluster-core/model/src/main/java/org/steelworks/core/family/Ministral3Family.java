@@ -42,4 +42,9 @@ final class Ministral3Family extends BlockFamily {
                 .put(BETA, scale.beta())
                 .put(RopeConfig.ORIGINAL_MAX_POSITIONS, scale.period());
     }
+
+    @Override
+    public GgufMapping gguf(ModelSpec spec) {
+        return GgufMapping.likeLlama("mistral3");
+    }
 }

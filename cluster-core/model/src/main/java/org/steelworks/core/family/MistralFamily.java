@@ -37,4 +37,9 @@ final class MistralFamily extends ModelFamily {
         LayerConfig.writeWindow(spec, config);
         return config;
     }
+
+    @Override
+    public GgufMapping gguf(ModelSpec spec) {
+        return GgufMapping.llama();
+    }
 }

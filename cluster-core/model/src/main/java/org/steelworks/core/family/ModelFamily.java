@@ -71,6 +71,11 @@ public abstract class ModelFamily {
         return config.has("pad_token_id") ? config : config.putNull("pad_token_id");
     }
 
+    /** Describes llama.cpp's architecture for a model. By default there is none, and GGUF exports are refused. */
+    public GgufMapping gguf(ModelSpec spec) {
+        return new GgufMapping(modelType).refuseIf(true, "any settings");
+    }
+
     /** Adds the keys that only other tools need. */
     void addExportKeys(ModelSpec spec, ObjectNode config) {}
 

@@ -1,7 +1,10 @@
 package org.steelworks.core.family;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.Objects;
+import org.steelworks.core.family.GgufMapping.Feature;
 import org.steelworks.core.spec.BlockSpec;
+import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ModuleRole;
 
@@ -39,5 +42,14 @@ class Olmo2Family extends BlockFamily {
     void write(ModelSpec spec, ObjectNode config) {
         config.put(ATTENTION_BIAS, hasAttentionBias(spec));
         RopeConfig.write(spec.rope(), config);
+    }
+
+    @Override
+    public GgufMapping gguf(ModelSpec spec) {
+        boolean twoThetas = spec.hasLayer(LayerType.SLIDING_ATTENTION)
+                && Objects.requireNonNull(spec.blocks().slidingRope()).theta()
+                        != spec.rope().theta();
+        return new GgufMapping("olmo2", Feature.SEPARATE_HEAD, Feature.WINDOWS)
+                .refuseIf(twoThetas, "another rope_theta in sliding_attention layers than in the others");
     }
 }

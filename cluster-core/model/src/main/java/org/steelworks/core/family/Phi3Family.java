@@ -1,6 +1,7 @@
 package org.steelworks.core.family;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import org.steelworks.core.family.GgufMapping.Feature;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ModuleRole;
@@ -29,5 +30,11 @@ final class Phi3Family extends BlockFamily {
     void write(ModelSpec spec, ObjectNode config) {
         LayerConfig.writeWindow(spec, config);
         RopeConfig.writeLongRope(spec, config);
+    }
+
+    @Override
+    public GgufMapping gguf(ModelSpec spec) {
+        return new GgufMapping(
+                "phi3", Feature.FUSED_MLP, Feature.PARTIAL_ROPE, Feature.LONGROPE, Feature.STRIPPING_TOKENS);
     }
 }

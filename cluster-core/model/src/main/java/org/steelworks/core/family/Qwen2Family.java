@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.RopeSpec;
 
 /**
  * Qwen1.5, Qwen2 and Qwen2.5. The query, key and value projections have a bias.
@@ -91,5 +92,13 @@ class Qwen2Family extends ModelFamily {
 
     static void disableSlidingWindow(ModelSpec spec, ObjectNode config) {
         config.put("use_sliding_window", false).putNull("sliding_window").put("max_window_layers", spec.layers());
+    }
+
+    @Override
+    public GgufMapping gguf(ModelSpec spec) {
+        // llama.cpp's qwen2 supports neither head_dim nor Llama 3's scaling. Its llama supports both, and the biases.
+        return spec.hasCustomHeadDim() || spec.rope().scaling() == RopeSpec.Scaling.LLAMA3
+                ? GgufMapping.llama()
+                : new GgufMapping("qwen2");
     }
 }

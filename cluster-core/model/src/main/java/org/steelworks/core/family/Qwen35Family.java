@@ -2,9 +2,11 @@ package org.steelworks.core.family;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Objects;
+import org.steelworks.core.family.GgufMapping.Feature;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ModuleRole;
 
 /** The text model of dense Qwen3.5. Most layers have the gated delta rule, and the others have gated attention. */
 final class Qwen35Family extends BlockFamily {
@@ -48,5 +50,12 @@ final class Qwen35Family extends BlockFamily {
         LayerConfig.writeTypes(spec, config);
         RopeConfig.writeParameters(spec.rope(), config)
                 .put(RopeConfig.PARTIAL_ROTARY_FACTOR, spec.rope().rotaryFraction());
+    }
+
+    @Override
+    public GgufMapping gguf(ModelSpec spec) {
+        return new GgufMapping("qwen35", Feature.CUSTOM_HEAD_DIM, Feature.PARTIAL_ROPE, Feature.ROPE_SECTIONS)
+                .name(ModuleRole.MLP_PRE_NORM, "post_attention_norm")
+                .needsLayers(spec, LayerType.LINEAR_ATTENTION, LayerType.FULL_ATTENTION);
     }
 }

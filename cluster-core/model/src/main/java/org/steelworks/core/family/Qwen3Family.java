@@ -1,6 +1,7 @@
 package org.steelworks.core.family;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import org.steelworks.core.family.GgufMapping.Feature;
 import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.ModelSpec;
 
@@ -31,5 +32,10 @@ final class Qwen3Family extends ModelFamily {
     @Override
     void addExportKeys(ModelSpec spec, ObjectNode config) {
         Qwen2Family.disableSlidingWindow(spec, config);
+    }
+
+    @Override
+    public GgufMapping gguf(ModelSpec spec) {
+        return new GgufMapping("qwen3", Feature.CUSTOM_HEAD_DIM);
     }
 }

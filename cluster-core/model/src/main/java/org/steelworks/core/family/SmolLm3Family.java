@@ -3,6 +3,7 @@ package org.steelworks.core.family;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
+import org.steelworks.core.family.GgufMapping.Feature;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.LayerType;
@@ -59,5 +60,10 @@ final class SmolLm3Family extends BlockFamily {
         LayerConfig.writeTypes(spec, config);
         LayerConfig.writeWindow(spec, config);
         RopeConfig.write(spec.rope(), config);
+    }
+
+    @Override
+    public GgufMapping gguf(ModelSpec spec) {
+        return new GgufMapping("smollm3", Feature.ADJACENT_PAIRS, Feature.CUSTOM_HEAD_DIM).noRopeEvery(4);
     }
 }

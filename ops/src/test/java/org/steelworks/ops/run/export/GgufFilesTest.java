@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -30,6 +31,8 @@ import org.steelworks.text.bpe.WordSplit;
 class GgufFilesTest {
 
     private static final String BYTE_LEVEL = "{'type': 'ByteLevel', 'add_prefix_space': false}";
+
+    private final List<String> notes = new ArrayList<>();
 
     @TempDir
     private Path folder;
@@ -134,6 +137,72 @@ class GgufFilesTest {
                 .hasMessageContaining("splits text by [\\w+]");
     }
 
+    /** The patterns are those of the families' tokenizers. */
+    @Test
+    void shouldNameThePreTokenizersOfOtherFamilies() throws IOException {
+        String spaces = "|\\s*[\\r\\n]+|\\s+(?!\\S)|\\s+";
+        String endings = "(?i:'s|'t|'re|'ve|'m|'ll|'d)";
+        String qwen35 = endings + "|[^\\r\\n\\p{L}\\p{N}]?[\\p{L}\\p{M}]+|\\p{N}| ?[^\\s\\p{L}\\p{M}\\p{N}]+[\\r\\n]*";
+        String lfm = "'(?i:[sdmt]|ll|ve|re)|[^\\r\\n\\p{L}\\p{N}]?\\p{L}+|\\p{N}{1,3}| ?[^\\s\\p{L}\\p{N}]+[\\r\\n]*"
+                + "|\\s*[\\r\\n]|\\s+(?!\\S)|\\s";
+        String cased = "[^\\r\\n\\p{L}\\p{N}]?[\\p{Lu}\\p{Lt}\\p{Lm}\\p{Lo}\\p{M}]*[\\p{Ll}\\p{Lm}\\p{Lo}\\p{M}]+@"
+                + "|[^\\r\\n\\p{L}\\p{N}]?[\\p{Lu}\\p{Lt}\\p{Lm}\\p{Lo}\\p{M}]+[\\p{Ll}\\p{Lm}\\p{Lo}\\p{M}]*@"
+                + "|\\p{N}#| ?[^\\s\\p{L}\\p{N}]+[\\r\\n/]*" + spaces;
+
+        assertThat(name(regexSplitTokenizer(qwen35 + spaces, false))).isEqualTo("qwen35");
+        assertThat(name(regexSplitTokenizer(lfm, true))).isEqualTo("lfm2");
+        assertThat(name(inverted(regexSplitTokenizer(WordSplit.LLAMA3.pattern(), false))))
+                .isEqualTo("dbrx");
+        assertThat(notes).isEmpty();
+        assertThat(name(regexSplitTokenizer(cased.replaceAll("[@#]", ""), true)))
+                .isEqualTo("tekken");
+        assertThat(name(inverted(
+                        regexSplitTokenizer(cased.replace("@", endings + "?").replace("#", "{1,3}"), false))))
+                .isEqualTo("gpt-4o");
+        assertThat(notes).hasSize(2).allMatch(note -> note.contains("A to Z"));
+    }
+
+    @Test
+    void shouldRefuseASplitThatKeepsOnlyDigits() throws IOException {
+        ObjectNode tokenizerJson = inverted(regexSplitTokenizer("\\p{N}", false));
+        tokenizerJson.withObject("/pre_tokenizer/pretokenizers/1").put("use_regex", true);
+
+        assertThatThrownBy(() -> name(tokenizerJson)).hasMessageContaining("Removed");
+    }
+
+    @Test
+    void tokensThatRemoveWhitespaceAreRefusedUnlessTheFamilyHasThem() throws IOException {
+        ObjectNode tokenizerJson = json("{'added_tokens': [{'content': '<a>', 'rstrip': true}]}");
+
+        assertThatThrownBy(() -> StrippingRule.of(tokenizerJson, folder, false, notes::add))
+                .hasMessageContaining("rstrip of its token \"<a>\"");
+        StrippingRule rule = StrippingRule.of(tokenizerJson, folder, true, notes::add);
+        assertThat(notes).singleElement().asString().contains("keeps the whitespace");
+        assertThat(rule.modelName("mine", notes::add)).isEqualTo("mine");
+        assertThat(rule.modelName("Phi-3-like", notes::add)).isEqualTo("Phi_3-like");
+    }
+
+    @Test
+    void theTokensOfPhi3PutItsNameIntoTheFile() throws IOException {
+        ObjectNode tokenizerJson = json("{'added_tokens': [{'content': '<unk>'}, {'content': '<s>'},"
+                + " {'content': '</s>', 'rstrip': true}, {'content': '<|endoftext|>'},"
+                + " {'content': '<|end|>', 'rstrip': true}]}");
+
+        StrippingRule rule = StrippingRule.of(tokenizerJson, folder, false, notes::add);
+
+        assertThat(rule.modelName("my-Phi3", notes::add)).isEqualTo("my-Phi3");
+        assertThat(notes).isEmpty();
+        assertThat(rule.modelName("mine", notes::add)).isEqualTo("mine (phi3)");
+    }
+
+    private static ObjectNode inverted(ObjectNode tokenizerJson) {
+        tokenizerJson
+                .withObject("/pre_tokenizer/pretokenizers/0")
+                .put("behavior", "Removed")
+                .put("invert", true);
+        return tokenizerJson;
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
@@ -143,7 +212,7 @@ class GgufFilesTest {
                 "{'pre_tokenizer': {'type': 'Metaspace'}} | not byte-level BPE",
                 "{'pre_tokenizer': {'type': 'ByteLevel', 'add_prefix_space': true}} | add_prefix_space",
                 "{'normalizer': {'type': 'Lowercase'}} | normalizer Lowercase",
-                "{'added_tokens': [{'content': '<a>', 'rstrip': true}]} | rstrip"
+                "{'added_tokens': [{'content': '<a>', 'single_word': true}]} | single_word"
             })
     void aTokenizerThatLlamaCppCannotReproduceIsRefused(String jsonOverride, String reason) throws IOException {
         ObjectNode tokenizerJson = tokenizerJson(BYTE_LEVEL).setAll(json(jsonOverride));
@@ -152,7 +221,7 @@ class GgufFilesTest {
     }
 
     private String name(ObjectNode tokenizerJson) {
-        return PreTokenizerRule.name(tokenizerJson, folder);
+        return PreTokenizerRule.name(tokenizerJson, folder, notes::add);
     }
 
     private static ObjectNode regexSplitTokenizer(String pattern, boolean ignoreMerges) throws IOException {

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.checkpoint.gguf.GgufVocabulary;
 import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.ops.cli.CliRun;
@@ -67,6 +68,18 @@ class SentencePieceExportTest {
 
         assertThat(tokenizer.vocabulary().segmentation()).hasFieldOrPropertyWithValue("spacePrefix", prefix);
         assertThat(String.join("", tokenizer.notes())).matches(note);
+    }
+
+    @Test
+    void shouldAcceptGemmasSplitAndPrintItsRunsOfSpacesAsSpaces() throws IOException {
+        GgufTokenizer tokenizer = read("{'normalizer': {'type': 'Replace', 'pattern': {'String': ' '}, 'content': '▁'},"
+                + " 'pre_tokenizer': {'type': 'Split', 'pattern': {'String': ' '}, 'behavior': 'MergedWithPrevious',"
+                + " 'invert': false}, 'added_tokens': [{'id': 2, 'content': '▁▁', 'special': false,"
+                + " 'single_word': false, 'lstrip': false, 'rstrip': false, 'normalized': false}]}");
+
+        assertThat(tokenizer.vocabulary().segmentation()).hasFieldOrPropertyWithValue("spacePrefix", false);
+        assertThat(tokenizer.vocabulary().tokens().get(2).kind()).isEqualTo(GgufVocabulary.Kind.NORMAL);
+        assertThat(tokenizer.notes()).isEmpty();
     }
 
     @Test

@@ -28,7 +28,6 @@ import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.Store;
 import org.steelworks.core.device.Trust;
-import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.run.trust.TrustText;
 
@@ -67,8 +66,7 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
             GgufType type,
             Path target)
             throws IOException {
-        ModelSpec spec = model.spec();
-        GgufArchitecture architecture = GgufArchitecture.of(spec);
+        GgufArchitecture architecture = GgufArchitecture.of(model.spec());
         if (tokenizer == null) {
             throw new NoSuchFileException("a GGUF file needs a tokenizer, and none was found for " + model.name()
                     + ": give one with --tokenizer");
@@ -94,11 +92,12 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
                         "steelworks.trust.description",
                         TrustText.forExport(known)))
                 .orElse(Map.of());
+        String modelName = ggufTokenizer.stripping().modelName(title, notes::add);
         GgufExport.Report report = new GgufExport(
-                        title, licence, metadata, architecture, ggufTokenizer.vocabulary(), type)
+                        modelName, licence, metadata, architecture, ggufTokenizer.vocabulary(), type)
                 .write(weights, store, name);
         new AtomicPublish(store).file("", modelfile.getFileName().toString(), text);
-        notes.addAll(notes(spec, ggufTokenizer, report));
+        notes.addAll(notes(architecture, ggufTokenizer, report));
         return new GgufFiles(file, modelfile, report.bytes(), notes);
     }
 
@@ -185,17 +184,15 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
         return commands.toString();
     }
 
-    private static List<String> notes(ModelSpec spec, GgufTokenizer ggufTokenizer, GgufExport.Report report) {
+    private static List<String> notes(
+            GgufArchitecture architecture, GgufTokenizer ggufTokenizer, GgufExport.Report report) {
         List<String> notes = new ArrayList<>();
         GgufVocabulary vocabulary = ggufTokenizer.vocabulary();
         if (report.f16FallbackCount() > 0) {
             notes.add("q8_0 needs rows whose length is a multiple of 32; matrices stored as f16 instead: "
                     + report.f16FallbackCount());
         }
-        if (spec.maxPositions() < spec.maxPositionEmbeddings()) {
-            notes.add("the file's context length is the sliding_window of " + spec.maxPositions()
-                    + " tokens, because llama.cpp does not apply the window");
-        }
+        notes.addAll(architecture.notes());
         if (!vocabulary.omittedEosTokenIds().isEmpty()) {
             notes.add("GGUF stores three end tokens, so llama.cpp may not stop at the ids "
                     + vocabulary.omittedEosTokenIds());

@@ -19,6 +19,8 @@ import org.steelworks.checkpoint.gguf.GgufVocabulary;
 import org.steelworks.checkpoint.gguf.GgufVocabulary.Kind;
 import org.steelworks.checkpoint.gguf.GgufVocabulary.Token;
 import org.steelworks.checkpoint.huggingface.InferenceDefaults;
+import org.steelworks.core.family.GgufMapping;
+import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.finetune.example.TemplateRule;
@@ -37,7 +39,8 @@ import org.steelworks.text.tokens.TokenizerDefinition;
  * @param ollamaTemplate empty if the model has no chat template, or if it cannot be translated
  * @param notes warnings about behaviour that will differ in llama.cpp or Ollama, one sentence each
  */
-record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate, List<String> notes) {
+record GgufTokenizer(
+        GgufVocabulary vocabulary, Optional<String> ollamaTemplate, StrippingRule stripping, List<String> notes) {
 
     /**
      * Reads a tokenizer's folder.
@@ -54,13 +57,16 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
                 .mapToObj(definition.merges()::text)
                 .toList();
         List<String> notes = new ArrayList<>();
+        boolean familyStrips = ModelFamilies.of(spec).gguf(spec).has(GgufMapping.Feature.STRIPPING_TOKENS);
+        StrippingRule stripping = StrippingRule.of(definition.frame(), folder, familyStrips, notes::add);
         GgufSegmentation segmentation;
         if (SentencePieceRule.applies(definition.frame())) {
             SentencePieceRule rule = new SentencePieceRule(definition.frame(), folder, notes::add);
             tokens = rule.classify(tokens);
             segmentation = rule.segmentation(tokens, merges);
         } else {
-            segmentation = new GgufSegmentation.ByteLevel(PreTokenizerRule.name(definition.frame(), folder), merges);
+            segmentation = new GgufSegmentation.ByteLevel(
+                    PreTokenizerRule.name(definition.frame(), folder, notes::add), merges);
         }
         try (Tokenizer tokenizer = Tokenizer.open(folder)) {
             int[] promptPrefixIds = tokenizer.promptPrefix();
@@ -80,6 +86,7 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
             return new GgufTokenizer(
                     new GgufVocabulary(segmentation, tokens, bos, promptPrefixIds.length == 1, eosTokenIds, jinja),
                     ollama,
+                    stripping,
                     notes);
         }
     }

@@ -106,7 +106,8 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Listener
         return (parameter, first, out) -> {
             int count = out.remaining() / Float.BYTES;
             model.source().read(parameter, first, out);
-            log.onProgress(done.addAndGet(count), total);
+            // a GGUF file may hold a tied embedding twice
+            log.onProgress(Math.min(done.addAndGet(count), total), total);
         };
     }
 

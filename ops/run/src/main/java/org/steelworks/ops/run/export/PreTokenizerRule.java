@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.text.bpe.WordSplit;
@@ -17,13 +18,31 @@ final class PreTokenizerRule {
     /** The behaviour that a llama.cpp pre-tokenizer name selects: its split patterns and {@code ignore_merges}. */
     private record Behaviour(List<String> patterns, boolean ignoreMerges) {}
 
-    /** llama.cpp's tekken is not listed: it only approximates its pattern, and gives other ids. */
+    private static final String SPACES = "\\s*[\\r\\n]+|\\s+(?!\\S)|\\s+";
+    private static final String CONTRACTION = "(?i:'s|'t|'re|'ve|'m|'ll|'d)";
+    private static final String QWEN35 = CONTRACTION
+            + "|[^\\r\\n\\p{L}\\p{N}]?[\\p{L}\\p{M}]+|\\p{N}| ?[^\\s\\p{L}\\p{M}\\p{N}]+[\\r\\n]*|" + SPACES;
+    /** Another spelling of Llama 3's pattern, with the same matches. */
+    private static final String LFM = "'(?i:[sdmt]|ll|ve|re)|[^\\r\\n\\p{L}\\p{N}]?\\p{L}+|\\p{N}{1,3}"
+            + "| ?[^\\s\\p{L}\\p{N}]+[\\r\\n]*|\\s*[\\r\\n]|\\s+(?!\\S)|\\s";
+
+    private static final String TEKKEN = "tekken";
+    private static final String GPT_4O = "gpt-4o";
+    private static final String SMAUG = "smaug-bpe";
+    /** It splits like {@link #SMAUG}. llama.cpp's converter gives this name to tokenizers with an inverted split. */
+    private static final String DBRX = "dbrx";
+
     private static final Map<Behaviour, String> NAMES = Map.of(
             new Behaviour(List.of(WordSplit.GPT2.pattern()), false), "gpt-2",
             new Behaviour(List.of(DIGIT, WordSplit.GPT2.pattern()), false), "smollm",
             new Behaviour(List.of(WordSplit.QWEN2.pattern()), false), "qwen2",
+            new Behaviour(List.of(QWEN35), false), "qwen35",
             new Behaviour(List.of(WordSplit.LLAMA3.pattern()), true), "llama-bpe",
-            new Behaviour(List.of(WordSplit.LLAMA3.pattern()), false), "smaug-bpe");
+            new Behaviour(List.of(WordSplit.LLAMA3.pattern()), false), SMAUG,
+            new Behaviour(List.of(LFM), true), "lfm2",
+            new Behaviour(List.of(LFM), false), DBRX,
+            new Behaviour(List.of(splitAtCapitals("", DIGIT)), true), TEKKEN,
+            new Behaviour(List.of(splitAtCapitals(CONTRACTION + "?", DIGIT + "{1,3}")), false), GPT_4O);
 
     private final Path folder;
 
@@ -35,10 +54,31 @@ final class PreTokenizerRule {
      * The value of {@code tokenizer.ggml.pre}.
      *
      * @param folder for messages
+     * @param warnings receives a warning if llama.cpp only approximates the pattern
      * @throws FormatException if llama.cpp would produce other ids; the message gives the reason
      */
-    static String name(JsonNode definition, Path folder) {
-        return new PreTokenizerRule(folder).name(definition);
+    static String name(JsonNode definition, Path folder, Consumer<String> warnings) {
+        String name = new PreTokenizerRule(folder).name(definition);
+        if (name.equals(TEKKEN) || name.equals(GPT_4O)) {
+            warnings.accept("llama.cpp's pre-tokenizer " + name + " only approximates this one, so words with"
+                    + " combining marks or with capitals other than A to Z can get other ids; send token ids to llama.cpp"
+                    + " if a prompt must be exact");
+        }
+        return name;
+    }
+
+    /** A pattern in which a capital after a small letter starts a new word. */
+    private static String splitAtCapitals(String wordEnd, String numbers) {
+        String start = "[^\\r\\n\\p{L}\\p{N}]?";
+        String capital = "[\\p{Lu}\\p{Lt}\\p{Lm}\\p{Lo}\\p{M}]";
+        String small = "[\\p{Ll}\\p{Lm}\\p{Lo}\\p{M}]";
+        return String.join(
+                "|",
+                start + capital + "*" + small + "+" + wordEnd,
+                start + capital + "+" + small + "*" + wordEnd,
+                numbers,
+                " ?[^\\s\\p{L}\\p{N}]+[\\r\\n/]*",
+                SPACES);
     }
 
     /** The error for a tokenizer that llama.cpp cannot reproduce. */
@@ -60,11 +100,9 @@ final class PreTokenizerRule {
             require(!model.hasNonNull(affix) || model.get(affix).asText().isEmpty(), "llama.cpp has no " + affix);
         }
         for (JsonNode token : definition.path("added_tokens")) {
-            for (String flag : List.of("lstrip", "rstrip", "single_word")) {
-                require(
-                        !token.path(flag).asBoolean(),
-                        "GGUF cannot store the setting " + flag + " of its token " + token.path("content"));
-            }
+            require(
+                    !token.path("single_word").asBoolean(),
+                    "GGUF cannot store the setting single_word of its token " + token.path("content"));
         }
     }
 
@@ -87,7 +125,14 @@ final class PreTokenizerRule {
                 name != null,
                 "no supported pre-tokenizer of llama.cpp splits text by " + patterns + " with ignore_merges "
                         + ignoreMerges);
-        return name;
+        return SMAUG.equals(name) && steps.stream().anyMatch(PreTokenizerRule::keepsOnlyMatches) ? DBRX : name;
+    }
+
+    /** Such a split equals an isolating one if its pattern covers every text. Of the known ones, only the digit does not. */
+    private static boolean keepsOnlyMatches(JsonNode step) {
+        return step.path("behavior").asText().equals("Removed")
+                && step.path("invert").asBoolean()
+                && !step.at("/pattern/Regex").asText().equals(DIGIT);
     }
 
     /** Returns the split regex of a pre-tokenizer step, or nothing if the step does not split. */
@@ -99,10 +144,11 @@ final class PreTokenizerRule {
         if (type(step).equals("Digits") && step.path("individual_digits").asBoolean()) {
             return Stream.of(DIGIT);
         }
+        boolean isolates = step.path("behavior").asText().equals("Isolated")
+                && !step.path("invert").asBoolean();
         require(
                 type(step).equals("Split")
-                        && step.path("behavior").asText().equals("Isolated")
-                        && !step.path("invert").asBoolean()
+                        && (isolates || keepsOnlyMatches(step))
                         && step.path("pattern").has("Regex"),
                 "llama.cpp does not have its pre_tokenizer step " + step);
         return Stream.of(step.path("pattern").path("Regex").asText());

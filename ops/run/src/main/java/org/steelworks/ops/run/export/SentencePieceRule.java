@@ -37,11 +37,16 @@ record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> warn
 
     /**
      * Returns the tokens with the byte fallback tokens marked as {@code BYTE} and the unknown token as {@code UNKNOWN}.
+     * Gemma's added tokens for runs of spaces become {@code NORMAL}, because llama.cpp would print their "▁".
      */
     List<Token> classify(List<Token> tokens) {
         String unknown = definition.at("/model/unk_token").textValue();
         return tokens.stream()
                 .map(token -> BYTE_TOKENS.contains(token.text()) ? new Token(token.text(), Kind.BYTE) : token)
+                .map(token -> token.kind() == Kind.USER_DEFINED
+                                && token.text().replace(METASPACE, "").isEmpty()
+                        ? new Token(token.text(), Kind.NORMAL)
+                        : token)
                 .map(token -> token.text().equals(unknown) ? new Token(unknown, Kind.UNKNOWN) : token)
                 .toList();
     }
@@ -122,6 +127,9 @@ record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> warn
     private boolean metaspacePrepends(Set<String> pieces) {
         boolean prepends = false;
         for (JsonNode step : steps(definition.path("pre_tokenizer"), "pretokenizers")) {
+            if (splitsAtReplacedSpaces(step)) {
+                continue;
+            }
             require(isMetaspace(step), "llama.cpp does not have its pre_tokenizer step " + step);
             require(
                     !step.path("split").asBoolean(true)
@@ -136,6 +144,15 @@ record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> warn
             }
         }
         return prepends;
+    }
+
+    /** Gemma has such a step. It never finds a space, because the normalizer has replaced them all. */
+    private boolean splitsAtReplacedSpaces(JsonNode step) {
+        return fieldEquals(step, "type", "Split")
+                && fieldEquals(step.path("pattern"), "String", " ")
+                && !step.path("invert").asBoolean()
+                && steps(definition.path("normalizer"), "normalizers").stream()
+                        .anyMatch(SentencePieceRule::replacesSpaces);
     }
 
     private static boolean replacesSpaces(JsonNode step) {
