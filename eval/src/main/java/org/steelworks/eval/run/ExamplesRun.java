@@ -143,7 +143,7 @@ final class ExamplesRun implements TaskRun {
     @Override
     public String promptHash(long sample) {
         CustomExamples.Question question = data.questions().get((int) sample);
-        return Sha256.of(reward.name()
+        return Sha256.of(reward.identity()
                 + (isExactMatch() ? "" : REWARD_SCORING)
                 + (classes.isPresent() ? model.classes() : "")
                 + question.row()

@@ -15,6 +15,11 @@ public interface ExampleReward extends AutoCloseable {
     /** The reward's name in results. */
     String name();
 
+    /** Differs between rewards that may score differently, such as a program before and after an edit. */
+    default String identity() {
+        return name();
+    }
+
     /** Whether a user's program computes the reward. Its rows have the values of the file, without conversions. */
     default boolean isProgram() {
         return false;

@@ -26,6 +26,7 @@ import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.ProgressLine;
 import org.steelworks.ops.cli.console.ScoreText;
 import org.steelworks.ops.run.finetune.EvalRewards;
+import org.steelworks.ops.run.identity.ContentDigests;
 import org.steelworks.ops.run.scores.EvalTrust;
 import org.steelworks.ops.run.scores.RunScores;
 import org.steelworks.ops.run.scores.ScoredChapters;
@@ -202,8 +203,10 @@ public final class EvalCommand implements Callable<Integer> {
                     CommandFailure.USAGE,
                     "--reward " + reward + " is not an executable file: check the path, and run chmod +x on it");
         }
+        List<String> command = List.of(program.toString());
         return EvalRewards.program(
-                List.of(program.toString()),
+                command,
+                new ContentDigests().program(command).digest().orElse(program.toString()),
                 warning -> spec.commandLine().getErr().println("warning: " + warning));
     }
 

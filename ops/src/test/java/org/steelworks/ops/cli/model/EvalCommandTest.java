@@ -147,6 +147,9 @@ class EvalCommandTest {
                 .doesNotContain("RewardFailed");
         Files.writeString(program, "#!/bin/sh\nwhile read -r line; do echo 1; done; echo 2\n");
         assertThat(eval("examples", "--reward", program.toString()).err()).contains("'2' at the end of its input");
+        // The failed evaluation has left its scores in the journal.
+        Files.writeString(program, "#!/bin/sh\nwhile read -r line; do echo 5; done\n");
+        assertThat(eval("examples", "--reward", program.toString()).out()).contains("reward 5.0000");
         assertThat(eval("examples", "--reward", "exakt").err()).contains("there is no reward 'exakt'");
     }
 }

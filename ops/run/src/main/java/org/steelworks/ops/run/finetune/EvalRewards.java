@@ -26,11 +26,15 @@ public final class EvalRewards {
     /**
      * Wraps a reward program. Its process starts on first use and runs until the returned object is closed.
      *
+     * @param digest identifies the content of the program
      * @param warnings receives what the user must know about a model's scores
      */
-    public static ExampleReward program(List<String> command, Consumer<String> warnings) {
+    public static ExampleReward program(List<String> command, String digest, Consumer<String> warnings) {
         return new Program(
-                String.join(" ", command), new RewardProgram(command, ScoringProgram.DEFAULT_TIMEOUT, false), warnings);
+                String.join(" ", command),
+                digest,
+                new RewardProgram(command, ScoringProgram.DEFAULT_TIMEOUT, false),
+                warnings);
     }
 
     private record BuiltIn(String name, RewardRule rule) implements ExampleReward {
@@ -51,7 +55,8 @@ public final class EvalRewards {
         }
     }
 
-    private record Program(String name, RewardProgram program, Consumer<String> warnings) implements ExampleReward {
+    private record Program(String name, String identity, RewardProgram program, Consumer<String> warnings)
+            implements ExampleReward {
         @Override
         public String validationError(ObjectNode row) {
             return "";
