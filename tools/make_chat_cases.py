@@ -1,6 +1,6 @@
 """Writes what Jinja2 makes of small templates and whole chat templates, with the settings of transformers.
 
-    pip install transformers==4.51.3 jinja2==3.1.6
+    pip install transformers==5.27.1 jinja2==3.1.6
     python tools/make_chat_cases.py data-actors/text/src/test/resources/chat/cases.json
 
 Tests of the package data.chat.template expect the same. All templates are our own. It is 14:05:09 on 7 March 2025.
@@ -182,6 +182,88 @@ CHATS = {
 {%- if add_generation_prompt %}{{ part('ASSISTANT', '', end='') }}{% endif %}""",
 }
 
+# Templates with other syntaxes for calls, or other fields than OpenAI's. Each has the fields of the answer as its model
+# expects them, and optionally those of the system message and the result.
+FUNCTION = {"name": "tide", "parameters": {"properties": {"port": {"type": "string"}, "high": {"type": "boolean"}}}}
+TOOLS = [{"type": "function", "function": FUNCTION}]
+CALLS = [{"name": "tide", "arguments": {"port": "42", "high": True}}, {"name": "tide", "arguments": {"at": [1, "é"]}}]
+TOOL_CALLS = [{"type": "function", "function": call} for call in CALLS]
+THOUGHT = "<think>\nHm.\n</think>\n\n"
+TURNS = """{{ tools | tojson if tools }}{% for m in messages %}<|{{ m.role }}|>{% generation %}BODY<|end|>\
+{% endgeneration %}{% endfor %}{{ '<|assistant|>' if add_generation_prompt }}"""
+WITHOUT_TOOLS = TURNS.replace("{{ tools | tojson if tools }}", "")
+
+LAYOUTS = {
+    "XML": {
+        "template": TURNS.replace(
+            "BODY",
+            """{{ '<think>\\n' ~ m.reasoning_content | trim ~ '\\n</think>\\n\\n' if m.role == 'assistant' }}\
+{{ m.content }}{% for c in m.tool_calls %}{{ '\\n' if loop.previtem }}<call>\n<function={{ c.function.name }}>
+{% for k, v in c.function.arguments | items %}<parameter={{ k }}>
+{{ v | tojson | safe if v is sequence and v is not string else v | string }}
+</parameter>\n{% endfor %}</function>\n</call>{% endfor %}""",
+        ).replace("'<|assistant|>'", "'<|assistant|><think>\\n'"),
+        "answer": {"content": "", "reasoning_content": "Hm.", "tool_calls": TOOL_CALLS},
+    },
+    "a Python list, the field thinking": {
+        "template": TURNS.replace(
+            "BODY",
+            """{{ '<think>' + m.thinking + '</think>' if m.thinking is defined }}{{ m.content }}\
+{% for c in m.tool_calls %}{{ '<calls>[' if loop.first }}{{ c.function.name }}(\
+{% for k, v in c.function.arguments.items() %}{{ k }}={{ "'" + v + "'" if v is string else v }}\
+{{ ', ' if not loop.last }}{% endfor %}){{ ']</calls>' if loop.last else ', ' }}{% endfor %}""",
+        ),
+        "answer": {"content": "", "thinking": "Hm.", "tool_calls": TOOL_CALLS},
+    },
+    "Python calls in the content": {
+        "template": TURNS.replace("BODY", "{{ m.content }}"),
+        "tokens": ["<|tool_call_start|>", "<|tool_call_end|>"],
+        "answer": {
+            "content": THOUGHT + '<|tool_call_start|>[tide(port="42", high=True), tide(at=[1, "é"])]<|tool_call_end|>'
+        },
+    },
+    "the fields functions and function_calls, the role environment": {
+        "template": WITHOUT_TOOLS.replace("in messages", "in messages if m.role != 'tool'").replace(
+            "BODY",
+            "{{ m.content }}{{ m.get('functions', '') }}"
+            "{{ '<calls>' + m.function_calls + '</calls>' if m.function_calls }}",
+        ),
+        "system": {"functions": json.dumps(TOOLS)},
+        "answer": {"content": THOUGHT, "function_calls": 'tide(port="42", high=true)\ntide(at=[1, "é"])'},
+        "result": {"role": "environment"},
+    },
+    "the field tools, JSON calls in the content": {
+        "template": WITHOUT_TOOLS.replace("BODY", "{{ m.content }}{{ '<|tool|>' + m['tools'] if 'tools' in m }}"),
+        "tokens": ["<|tool_call|>", "<|/tool_call|>"],
+        "system": {"tools": json.dumps([FUNCTION])},
+        "answer": {"content": THOUGHT + "<|tool_call|>" + json.dumps(CALLS, ensure_ascii=False) + "<|/tool_call|>"},
+    },
+    "reasoning as a part of the content": {
+        "template": TURNS.replace(
+            "BODY",
+            "{{ m.content if m.content is string else '[THINK]' + m.content[0].thinking + '[/THINK]' }}"
+            "{% for c in m.tool_calls %}[CALL]{{ c.function.name }}[ARGS]"
+            "{{ c.function.arguments | tojson }}{% endfor %}",
+        ),
+        "tokens": ["[THINK]", "[/THINK]"],
+        "answer": {"content": [{"type": "thinking", "thinking": "Hm."}], "tool_calls": TOOL_CALLS},
+    },
+}
+
+
+def layout_case(name, layout):
+    messages = [
+        {**SYSTEM, **layout.get("system", {})},
+        THANKS,
+        {"role": "assistant", **layout["answer"]},
+        {"role": "tool", "content": "Six.", **layout.get("result", {})},
+    ]
+    texts = {
+        key: render(layout["template"], {"messages": messages[:end], "tools": TOOLS, "add_generation_prompt": end != 3})
+        for key, end in (("prompt", 2), ("answered", 3), ("continued", 4))
+    }
+    return {"name": name, "template": layout["template"], "tokens": layout.get("tokens", []), **texts}
+
 
 def render(template, values):
     try:
@@ -197,6 +279,9 @@ def main():
         "values": VALUES,
         "constructs": [{"template": t, **render(t, VALUES)} for t in LINES + SPACES],
         "given": given,
+        "tools": TOOLS,
+        "calls": CALLS,
+        "layouts": [layout_case(name, layout) for name, layout in LAYOUTS.items()],
         "chats": [
             {
                 "name": name,

@@ -3,6 +3,8 @@ package org.steelworks.checkpoint.huggingface;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,6 +50,42 @@ class AutoTokenizerRuleTest {
         assertThat(rule.caveat(model("llama"))).isEmpty();
         assertThat(new ModelCard("tiny", List.of(), List.of()).text(model("qwen2"), DType.F32, rule))
                 .contains("tokenizer = PreTrainedTokenizerFast.from_pretrained", "as Qwen does");
+    }
+
+    @Test
+    void theModelTypeDecidesWhetherTheClassReplacesTheSplit() throws IOException {
+        AutoTokenizerRule rule =
+                rule("{'pre_tokenizer': {'type': 'Sequence'}}", "{'tokenizer_class': 'GPT2Tokenizer'}");
+        for (String type : List.of("granite", "granitemoehybrid", "olmo2", "olmo3", "phi3", "ministral3", "mistral")) {
+            assertThat(rule.caveat(type)).as(type).isEmpty();
+        }
+        assertThat(rule.caveat("llama")).get().asString().contains("as GPT-2 does");
+        assertThat(rule.caveat("qwen3_5")).get().asString().contains("as Qwen3.5 does");
+        assertThat(rule(GPT2, "{'tokenizer_class': 'GemmaTokenizer'}").caveat("gemma3_text"))
+                .get()
+                .asString()
+                .contains("as Gemma does");
+        assertThat(rule(LLAMA2, LLAMA_CLASS).caveat("phi3")).isEmpty();
+    }
+
+    @Test
+    void aQwen35TokenizerKeepsItsSplitWithoutTheMultimodalModel() throws IOException {
+        ObjectNode definition = Mappers.JSON.createObjectNode();
+        definition.putObject("normalizer").put("type", "NFC");
+        ArrayNode steps = definition.putObject("pre_tokenizer").putArray("pretokenizers");
+        steps.addObject()
+                .putObject("pattern")
+                .put(
+                        "Regex",
+                        "(?i:'s|'t|'re|'ve|'m|'ll|'d)|[^\\r\\n\\p{L}\\p{N}]?[\\p{L}\\p{M}]+|\\p{N}"
+                                + "| ?[^\\s\\p{L}\\p{M}\\p{N}]+[\\r\\n]*|\\s*[\\r\\n]+|\\s+(?!\\S)|\\s+");
+        steps.addObject().put("use_regex", false);
+        AutoTokenizerRule rule =
+                rule(definition.toString().replace("'", "\\u0027"), "{'tokenizer_class': 'Qwen2Tokenizer'}");
+
+        assertThat(rule.caveat("qwen3_5")).isEmpty();
+        assertThat(rule.caveat("qwen3_5_text")).isEmpty();
+        assertThat(exportedConfig().path("tokenizer_class").asText()).isEqualTo("PreTrainedTokenizerFast");
     }
 
     @Test

@@ -2,7 +2,7 @@ package org.steelworks.eval.inference;
 
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Generator;
-import org.steelworks.text.chat.Reasoning;
+import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Limits the reasoning and the answer of one output separately, so that reasoning does not use up the answer's tokens. */
@@ -28,11 +28,13 @@ public final class AnswerBudget implements Generator.TokenListener {
 
     @Override
     public boolean onToken(Completion.Token token) {
-        int searchStart = text.length() - Reasoning.CLOSE.length();
+        int oldLength = text.length();
         stream.onToken(token);
+        ReasoningTags tags = ReasoningTags.atStartOf(text.toString()).orElse(ReasoningTags.ANGLE);
+        int searchStart = oldLength - tags.close().length();
         usedTokens++;
-        reasoningStarted = reasoningStarted || text.toString().stripLeading().startsWith(Reasoning.OPEN);
-        if (reasoningStarted && !reasoningEnded && text.indexOf(Reasoning.CLOSE, searchStart) >= 0) {
+        reasoningStarted = reasoningStarted || text.toString().stripLeading().startsWith(tags.open());
+        if (reasoningStarted && !reasoningEnded && text.indexOf(tags.close(), searchStart) >= 0) {
             reasoningEnded = true;
             usedTokens = 0;
         }

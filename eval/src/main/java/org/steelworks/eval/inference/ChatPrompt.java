@@ -18,6 +18,7 @@ import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.chat.ModelTemplate;
 import org.steelworks.text.chat.ParsedConversation;
 import org.steelworks.text.chat.Reasoning;
+import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.chat.sample.PieceEncoder;
 import org.steelworks.text.chat.sample.SampleRule;
 import org.steelworks.text.chat.sample.TextSample;
@@ -162,6 +163,11 @@ public final class ChatPrompt {
     /** The model's tool call formats, or empty if the template's format cannot be parsed. */
     public List<CallFormat> toolCallFormats() {
         return renderer.toolSupport().formats();
+    }
+
+    /** The tags in which the model would reason. */
+    public ReasoningTags reasoningTags() {
+        return renderer.reasoningTags();
     }
 
     /** Whether the template's source contains a reasoning tag. */

@@ -1,17 +1,14 @@
 package org.steelworks.eval.inference;
 
-import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Generator;
-import org.steelworks.text.chat.Reasoning;
+import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Streams the text of an answer during generation. Omits special tokens except the reasoning tags. */
 final class TextStream implements Generator.TokenListener {
-    private static final List<String> REASONING_TAGS = List.of(Reasoning.OPEN, Reasoning.CLOSE);
-
     private final Tokenizer tokenizer;
     private final Detokenizer detokenizer;
     private final Consumer<String> onText;
@@ -34,7 +31,7 @@ final class TextStream implements Generator.TokenListener {
 
     /** The text of a finished answer. */
     static String decode(Tokenizer tokenizer, int[] ids) {
-        if (REASONING_TAGS.stream().noneMatch(tokenizer.specialTokens().byText()::containsKey)) {
+        if (ReasoningTags.ALL.stream().noneMatch(tokenizer.specialTokens().byText()::containsKey)) {
             return tokenizer.decode(ids, true);
         }
         StringBuilder decoded = new StringBuilder();
@@ -45,7 +42,7 @@ final class TextStream implements Generator.TokenListener {
     }
 
     private void add(int id) {
-        for (String tag : REASONING_TAGS) {
+        for (String tag : ReasoningTags.ALL) {
             if (tokenizer.specialTokens().byText().getOrDefault(tag, -1) == id) {
                 emit(detokenizer.flush() + tag);
                 return;

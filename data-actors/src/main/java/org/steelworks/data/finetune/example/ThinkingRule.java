@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.text.chat.ModelTemplate;
+import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 import org.steelworks.text.tokens.ChatTemplateText;
@@ -23,17 +24,17 @@ public final class ThinkingRule {
             "{%%- if %1$s is not defined %%}{%%- set %1$s = %2$s %%}{%%- endif %%}\n";
 
     /**
-     * A wrapper that closes the {@code <think>} block if thinking is off. It inspects the rendered output, because a
+     * A wrapper that closes the reasoning block if thinking is off. It inspects the rendered output, because a
      * template may open the block only after some roles.
      */
     private static final String CLOSE_THINK_WRAPPER =
             """
             {%%- set rendered_chat %%}
-            %s{%% endset %%}
+            %1$s{%% endset %%}
             {{- rendered_chat }}
             {%%- if add_generation_prompt and not enable_thinking %%}
-                {%%- if rendered_chat.rstrip().endswith('<think>') %%}{{- '\\n</think>\\n\\n' }}
-                {%%- elif not rendered_chat.rstrip().endswith('</think>') %%}{{- '<think>\\n\\n</think>\\n\\n' }}
+                {%%- if rendered_chat.rstrip().endswith('%2$s') %%}{{- '%4$s%3$s%4$s%4$s' }}
+                {%%- elif not rendered_chat.rstrip().endswith('%3$s') %%}{{- '%2$s%4$s%4$s%3$s%4$s%4$s' }}
                 {%%- endif %%}
             {%%- endif %%}""";
 
@@ -80,12 +81,17 @@ public final class ThinkingRule {
         if (dependsOn(parsed, ALTERNATE_THINKING_VARIABLE)) {
             return Optional.of(SET_DEFAULT_FORMAT.formatted(ALTERNATE_THINKING_VARIABLE, THINKING_VARIABLE) + text);
         }
-        boolean hasThinkBlock = text.contains("<think>") || text.contains("</think>");
-        if (!hasThinkBlock || parsed.generationPrompt().contains("</think>")) {
-            return Optional.empty();
+        for (ReasoningTags tags : ReasoningTags.values()) {
+            if (text.contains(tags.open()) || text.contains(tags.close())) {
+                // Jinja drops one line break at the end of a template
+                String body = text.replaceFirst("\r?\n\\z", "");
+                String lineBreak = tags == ReasoningTags.ANGLE ? "\\n" : "";
+                return parsed.generationPrompt().contains(tags.close())
+                        ? Optional.empty()
+                        : Optional.of(CLOSE_THINK_WRAPPER.formatted(body, tags.open(), tags.close(), lineBreak));
+            }
         }
-        // Jinja drops one line break at the end of a template
-        return Optional.of(CLOSE_THINK_WRAPPER.formatted(text.replaceFirst("\r?\n\\z", "")));
+        return Optional.empty();
     }
 
     private static boolean dependsOn(ModelTemplate template, String variable) {

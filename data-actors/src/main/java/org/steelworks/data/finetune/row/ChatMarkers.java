@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.steelworks.text.chat.ChatMessage;
-import org.steelworks.text.chat.Reasoning;
+import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.chat.SpecialTokenMatcher;
 
 /** Finds chat markers in the messages of an example, which show that a chat template was applied before. Immutable. */
@@ -38,7 +38,7 @@ public final class ChatMarkers {
     /** @param specialTokens further markers. The tags of a reasoning block belong in a message, and are ignored */
     public ChatMarkers(Collection<String> specialTokens) {
         this.markers = new SpecialTokenMatcher(Stream.concat(TURN_MARKERS.stream(), specialTokens.stream())
-                .filter(token -> !token.equals(Reasoning.OPEN) && !token.equals(Reasoning.CLOSE))
+                .filter(token -> !ReasoningTags.ALL.contains(token))
                 .toList());
     }
 

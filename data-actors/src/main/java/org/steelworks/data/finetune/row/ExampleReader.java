@@ -61,6 +61,9 @@ public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap
     /** @throws InvalidConversation if the row is not a valid example for this kind of run */
     public Example read(RowValue value) {
         RowFields row = new RowFields(value, fields.values(value));
+        if (!row.isMapped(FieldRole.PROMPT)) {
+            MessageReader.rejectMedia(value);
+        }
         boolean readsReasoning =
                 !row.isMapped(FieldRole.REASONING) || row.mapped().get(FieldRole.REASONING) != null;
         ConversationBuilder dialogue =

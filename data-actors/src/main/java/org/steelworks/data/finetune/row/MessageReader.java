@@ -95,6 +95,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
                     role == null ? "is missing" : "is " + role.node(),
                     "system, user, assistant or tool");
         }
+        rejectMedia(item);
         RowValue content = item.field(CONTENT_KEYS);
         Turn turn = new Turn(roleName, content == null ? item.location() + ".content" : content.location());
         List<Turn> turns = new ArrayList<>();
@@ -121,6 +122,21 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         turns.get(0).trackMetadata(role, Use.ROLE);
         applyLossFlags(item, turn);
         return turns;
+    }
+
+    /** Refuses a row or message with an image, audio or video, because its text alone would teach something else. */
+    static void rejectMedia(RowValue item) {
+        RowValue media = item.field(Turns.MEDIA_FIELDS);
+        if (media != null
+                && !media.isEmpty()
+                && !media.node().isBoolean()
+                && !media.parsed().isEmpty()) {
+            throw new InvalidConversation(
+                    InvalidConversation.Cause.NOT_TEXT,
+                    media.location(),
+                    "holds an image, audio or video",
+                    "only text; remove the field if the text is complete without it");
+        }
     }
 
     void applyLossFlags(RowValue item, Turn turn) {
@@ -173,7 +189,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
             result.trackMetadata(type, Use.TYPE);
             result.readToolResultIds(part);
             toolResults.add(content == null ? result : text(content, result));
-        } else if (text != null && text.node().isTextual()) {
+        } else if (text != null && text.node().isTextual() && !Turns.MEDIA_FIELDS.contains(kind)) {
             turn.append(text.scalar(), text);
         } else {
             throw new InvalidConversation(

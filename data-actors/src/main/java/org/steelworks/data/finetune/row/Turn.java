@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.InvalidConversation;
-import org.steelworks.text.chat.Reasoning;
+import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.chat.ToolCall;
 
 /**
@@ -79,7 +79,7 @@ final class Turn {
     /** Adds reasoning to an assistant turn, unless its content already starts with a reasoning tag. Ignores null. */
     void addReasoning(RowValue sourceField) {
         boolean isText = sourceField != null && sourceField.node().isTextual() && !sourceField.isEmpty();
-        if (isText && hasRole(ASSISTANT) && !content().stripLeading().startsWith(Reasoning.OPEN)) {
+        if (isText && hasRole(ASSISTANT) && ReasoningTags.atStartOf(content()).isEmpty()) {
             String text = requireEncodable(sourceField.scalar().strip(), sourceField);
             if (reasoning.indexOf(text) != 0) {
                 reasoning.append(reasoning.isEmpty() ? "" : "\n\n").append(text);

@@ -28,6 +28,7 @@ class ThinkingRuleTest {
                 Arguments.of("'<think></think>' if enable_thinking is false else ''", "", "<think></think>"),
                 Arguments.of("'<think>' if thinking else '</think>'", "<think>", "</think>"),
                 Arguments.of("'<think>\\n'", "<think>\n", EMPTY_THINK_BLOCK),
+                Arguments.of("''.split('[/THINK]')[-1]", "", "[THINK][/THINK]"),
                 Arguments.of("''.split('</think>')[-1]", "", EMPTY_THINK_BLOCK));
     }
 

@@ -1,19 +1,38 @@
 package org.steelworks.text.chat;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The syntax of a model's tool calls. A call is the concatenation of {@code beforeName}, the function name,
- * {@code beforeArguments}, the arguments as a JSON object, and {@code afterArguments}. Any of these strings may contain
+ * {@code beforeArguments}, the arguments, and {@code afterArguments}. Any of these strings may contain
  * the placeholder {@link #ID_PLACEHOLDER}.
  *
  * @param between the text between one call's arguments and the next call's name, or empty if the template allows only
  *     one call
  */
-public record CallFormat(String beforeName, String beforeArguments, String afterArguments, String between) {
+public record CallFormat(
+        String beforeName, String beforeArguments, String afterArguments, String between, Arguments arguments) {
+    /** The syntax of a call's arguments. */
+    public enum Arguments {
+        /** A JSON object. */
+        JSON('{'),
+        /** Keyword arguments in parentheses. */
+        PYTHON('('),
+        /** The bracket that ends {@code <function=name>}, the {@code <parameter=name>} elements, and {@code </function>}. */
+        XML('>');
+
+        final char firstCharacter;
+
+        Arguments(char firstCharacter) {
+            this.firstCharacter = firstCharacter;
+        }
+    }
+
     /** The placeholder for a tool call ID. It has nine letters, as Mistral's templates require. */
     public static final String ID_PLACEHOLDER = "probeCall";
 
@@ -29,8 +48,10 @@ public record CallFormat(String beforeName, String beforeArguments, String after
     private static final Pattern JSON_CALL_PATTERN = Pattern.compile("([^{]*\\{[^{}]*\"name\"\\s*:\\s*)\"probe_name\""
             + "(\\s*,\\s*\"(?:arguments|parameters)\"\\s*:\\s*)" + PROBE_ARGUMENTS
             + "(?:([^{}]*}[^{}]*\\{[^{}]*)\"probe_name\"\\2" + PROBE_ARGUMENTS + ")?([^{}]*}[^{}]*)");
-    private static final Pattern NAME_THEN_JSON_PATTERN = Pattern.compile("([<\\[][^{}]+?)probe_name([^{}]*)"
-            + PROBE_ARGUMENTS + "(?:([^{}]+)probe_name\\2" + PROBE_ARGUMENTS + ")?([^{}]*)");
+    private static final Map<Arguments, Pattern> NAME_FIRST_PATTERNS = Map.of(
+            Arguments.JSON, nameThen(PROBE_ARGUMENTS.pattern()),
+            Arguments.PYTHON, nameThen("\\(probe_key=[\"']probe_value[\"']\\)"),
+            Arguments.XML, nameThen(">\\s*<parameter=probe_key>\\s*probe_value\\s*</parameter>\\s*</function>"));
     private static final Pattern LABELLED_ID =
             Pattern.compile("(?:,\\s*\"id\"\\s*:\\s*\"" + ID_PLACEHOLDER + "\")|\\[CALL_ID]" + ID_PLACEHOLDER);
 
@@ -38,17 +59,33 @@ public record CallFormat(String beforeName, String beforeArguments, String after
     public static final CallFormat PLAIN =
             of(PROBE.text() + "\n" + PROBE.text()).orElseThrow();
 
+    /** A format with JSON arguments. */
+    public CallFormat(String beforeName, String beforeArguments, String afterArguments, String between) {
+        this(beforeName, beforeArguments, afterArguments, between, Arguments.JSON);
+    }
+
+    private static Pattern nameThen(String arguments) {
+        return Pattern.compile("([<\\[][^{}]+?)probe_name([^{}]*?)" + arguments + "(?:([^{}]+)probe_name\\2" + arguments
+                + ")?([^{}]*)");
+    }
+
     /**
      * Infers the format from the rendered text of one or two {@link #PROBE} calls. Returns empty if the syntax is not
      * recognized.
      */
     static Optional<CallFormat> of(String rendered) {
-        Matcher matcher = JSON_CALL_PATTERN.matcher(rendered.strip());
-        if (!matcher.matches() && !matcher.usePattern(NAME_THEN_JSON_PATTERN).matches()) {
+        return of(rendered, JSON_CALL_PATTERN, Arguments.JSON).or(() -> Stream.of(Arguments.values())
+                .flatMap(arguments -> of(rendered, NAME_FIRST_PATTERNS.get(arguments), arguments).stream())
+                .findFirst());
+    }
+
+    private static Optional<CallFormat> of(String rendered, Pattern pattern, Arguments arguments) {
+        Matcher matcher = pattern.matcher(rendered.strip());
+        if (!matcher.matches()) {
             return Optional.empty();
         }
         String between = matcher.group(3) == null ? "" : matcher.group(3);
-        return Optional.of(new CallFormat(matcher.group(1), matcher.group(2), matcher.group(4), between))
+        return Optional.of(new CallFormat(matcher.group(1), matcher.group(2), matcher.group(4), between, arguments))
                 .filter(format -> !format.text().contains(PROBE.name()));
     }
 
@@ -58,7 +95,7 @@ public record CallFormat(String beforeName, String beforeArguments, String after
     }
 
     CallFormat withPythonTagPrefix() {
-        return new CallFormat(PYTHON_TAG + beforeName, beforeArguments, afterArguments, between);
+        return new CallFormat(PYTHON_TAG + beforeName, beforeArguments, afterArguments, between, arguments);
     }
 
     /** Whether a call is one JSON object, with the name as a JSON string. Otherwise the name is plain text. */

@@ -1,8 +1,9 @@
 package org.steelworks.text.chat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.regex.Matcher;
 
 /**
@@ -15,7 +16,7 @@ public final class CallScanner {
     public interface Listener {
         void text(String text);
 
-        /** @param arguments a JSON object, as the model wrote it */
+        /** @param arguments a JSON object. If the model writes JSON, it is the model's text */
         void call(String name, String arguments);
     }
 
@@ -27,6 +28,7 @@ public final class CallScanner {
     }
 
     private final List<CallSyntax> syntaxes;
+    private final ReasoningTags tags;
     private final int maxCalls;
     private final Listener listener;
     /** Confirmed text that has not been emitted yet. */
@@ -37,8 +39,8 @@ public final class CallScanner {
     private final StringBuilder buffer = new StringBuilder();
 
     private State state = State.TEXT;
-    // The current or latest call: its syntax, its function name if that precedes the JSON, and the range of its JSON
-    // object in the buffer.
+    // The current or latest call: its syntax, its function name if that precedes the arguments, and the range of its
+    // JSON object or arguments in the buffer.
     private CallSyntax syntax;
     private String name;
     private int objectStart;
@@ -54,12 +56,18 @@ public final class CallScanner {
 
     /**
      * @param formats the call formats that the model may use
-     * @param names the names of the callable functions
+     * @param schemas the {@code parameters} of each callable function, by name
      * @param maxCalls the maximum number of calls. All later output is dropped
      */
-    public CallScanner(List<CallFormat> formats, Set<String> names, int maxCalls, Listener listener) {
+    public CallScanner(
+            List<CallFormat> formats,
+            Map<String, JsonNode> schemas,
+            ReasoningTags tags,
+            int maxCalls,
+            Listener listener) {
         this.syntaxes =
-                formats.stream().map(format -> new CallSyntax(format, names)).toList();
+                formats.stream().map(format -> new CallSyntax(format, schemas)).toList();
+        this.tags = tags;
         this.maxCalls = maxCalls;
         this.listener = listener;
     }
@@ -89,7 +97,7 @@ public final class CallScanner {
     public void end(boolean isComplete) {
         ended = true;
         if (state == State.REASONING && isComplete) {
-            emitPrefixAsText(Reasoning.OPEN.length());
+            emitPrefixAsText(tags.open().length());
         }
         if (!buffer.isEmpty() || !afterCall) {
             emitBufferAsText();
@@ -105,10 +113,16 @@ public final class CallScanner {
         buffer.append(next);
         switch (state) {
             case TEXT -> findStart();
-            case OBJECT -> scanJsonChar(next);
+            case OBJECT -> {
+                if (endsObject(next)) {
+                    objectEnd = buffer.length();
+                    state = State.TERMINATOR;
+                    findEnd();
+                }
+            }
             case TERMINATOR -> findEnd();
             case REASONING -> {
-                if (buffer.indexOf(Reasoning.CLOSE, buffer.length() - Reasoning.CLOSE.length()) >= 0) {
+                if (buffer.indexOf(tags.close(), buffer.length() - tags.close().length()) >= 0) {
                     emitBufferAsText();
                 }
             }
@@ -116,8 +130,8 @@ public final class CallScanner {
     }
 
     private void findStart() {
-        boolean isPartialMatch = !ended && Reasoning.OPEN.startsWith(buffer.toString());
-        if (isPartialMatch && buffer.length() == Reasoning.OPEN.length()) {
+        boolean isPartialMatch = !ended && tags.open().startsWith(buffer.toString());
+        if (isPartialMatch && buffer.length() == tags.open().length()) {
             state = State.REASONING;
             return;
         }
@@ -150,19 +164,23 @@ public final class CallScanner {
         }
     }
 
-    private void scanJsonChar(char next) {
+    private boolean endsObject(char next) {
+        return switch (syntax.arguments) {
+            case JSON -> endsJson(next);
+            case PYTHON -> next == ')' && !PythonArguments.isIncomplete(buffer.substring(objectStart));
+            case XML -> XmlArguments.areComplete(buffer, objectStart);
+        };
+    }
+
+    private boolean endsJson(char next) {
         if (inString) {
             inString = escaped || next != '"';
             escaped = !escaped && next == '\\';
-            return;
+            return false;
         }
         inString = next == '"';
         depth += next == '{' ? 1 : next == '}' ? -1 : 0;
-        if (depth == 0) {
-            objectEnd = buffer.length();
-            state = State.TERMINATOR;
-            findEnd();
-        }
+        return depth == 0;
     }
 
     private void findEnd() {

@@ -3,7 +3,9 @@ package org.steelworks.text.chat;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -12,7 +14,7 @@ import java.util.stream.Stream;
 
 /** Recognizes the parts of a call in one {@link CallFormat}. White space around tags may differ from the template's. */
 final class CallSyntax {
-    /** @param arguments a JSON object, as the model wrote it */
+    /** @param arguments a JSON object */
     record Call(String name, String arguments) {}
 
     private static final JsonFactory JSON = new JsonFactory();
@@ -20,8 +22,8 @@ final class CallSyntax {
     private static final Set<String> METADATA_KEYS = Set.of("name", "id", "type");
 
     /**
-     * Matches the start of the first call, up to and including the opening brace of its JSON object. Group 1 is the
-     * function name, if that precedes the object.
+     * Matches the start of the first call, up to and including the first character of its JSON object or
+     * arguments. Group 1 is the function name, if that precedes them.
      */
     final Pattern firstCallStart;
     /** Like {@link #firstCallStart}, for a call that directly follows another. */
@@ -33,19 +35,22 @@ final class CallSyntax {
     /** Whether a call is bare JSON without an opening tag. */
     final boolean isBare;
 
-    private final boolean isObject;
-    private final Set<String> functionNames;
+    final CallFormat.Arguments arguments;
 
-    /** @param functionNames the names of the callable functions */
-    CallSyntax(CallFormat format, Set<String> functionNames) {
-        this.functionNames = functionNames;
+    private final boolean isObject;
+    private final Map<String, JsonNode> schemas;
+
+    /** @param schemas the {@code parameters} of each callable function, by name */
+    CallSyntax(CallFormat format, Map<String, JsonNode> schemas) {
+        this.schemas = schemas;
+        arguments = format.arguments();
         isObject = format.isJsonObject();
         isBare = format.opening().isEmpty();
         String name = isObject
                 ? "()"
-                : functionNames.stream().map(Pattern::quote).collect(Collectors.joining("|", "(", ")"))
+                : schemas.keySet().stream().map(Pattern::quote).collect(Collectors.joining("|", "(", ")"))
                         + lenientPattern(format.beforeArguments());
-        String head = SPACE + name + SPACE + "\\{";
+        String head = SPACE + name + SPACE + "\\" + arguments.firstCharacter;
         int terminatorLength = format.terminator().length();
         String opening = lenientPattern(format.opening());
         firstCallStart = Pattern.compile(opening + head);
@@ -66,14 +71,23 @@ final class CallSyntax {
     }
 
     /**
-     * The call that a JSON object describes; empty if it is malformed or names an unknown function.
+     * The call that a JSON object or the arguments describe; empty if it is malformed or names an unknown function.
      *
      * @param name group 1 of {@link #firstCallStart} or {@link #nextCallStart}
      */
-    Optional<Call> parse(String name, String json) {
+    Optional<Call> parse(String name, String text) {
+        return switch (arguments) {
+            case JSON -> parseJson(name, text);
+            case PYTHON -> PythonArguments.parse(text).map(values -> new Call(name, ToolText.json(values)));
+            case XML ->
+                XmlArguments.parse(text, schemas.get(name)).map(values -> new Call(name, ToolText.json(values)));
+        };
+    }
+
+    private Optional<Call> parseJson(String name, String json) {
         try {
             Call call = isObject ? parseCallObject(json) : new Call(name, json);
-            return functionNames.contains(call.name()) && isJsonObject(call.arguments())
+            return schemas.containsKey(call.name()) && isJsonObject(call.arguments())
                     ? Optional.of(call)
                     : Optional.empty();
         } catch (IOException e) {

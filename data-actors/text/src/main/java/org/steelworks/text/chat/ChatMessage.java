@@ -51,6 +51,19 @@ public record ChatMessage(
                         .withContent(Reasoning.OPEN + "\n" + reasoning + "\n" + Reasoning.CLOSE + "\n\n" + content);
     }
 
+    /** The same message, in which a closed reasoning block at the start of an answer has become its reasoning. */
+    ChatMessage withSeparateReasoning() {
+        if (!role.equals("assistant")
+                || !reasoning.isEmpty()
+                || ReasoningTags.atStartOf(content)
+                        .filter(tags -> content.contains(tags.close()))
+                        .isEmpty()) {
+            return this;
+        }
+        Reasoning parts = Reasoning.split(content, false);
+        return withReasoning(parts.text()).withContent(parts.answer());
+    }
+
     /** The content, followed by the tool calls as text. */
     public String text() {
         if (calls.isEmpty()) {

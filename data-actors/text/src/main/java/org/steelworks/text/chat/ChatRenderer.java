@@ -27,10 +27,11 @@ public final class ChatRenderer {
 
     /** @param ordinaryTokens the tokenizer's added tokens that are not special */
     public ChatRenderer(ModelTemplate template, Set<String> specialTokens, Set<String> ordinaryTokens) {
-        this.template = template;
-
-        this.toolSupport = ToolSupport.of(template);
         this.chatMl = ChatMlRule.decide(template);
+        Set<String> added = new HashSet<>(specialTokens);
+        added.addAll(ordinaryTokens);
+        this.template = chatMl.isPresent() ? template : template.withLayout(LayoutRule.decide(template, added));
+        this.toolSupport = ToolSupport.of(this.template);
         Set<String> special = new HashSet<>(specialTokens);
         if (chatMl.isPresent()) {
             special.addAll(List.of(ChatTemplate.START, ChatTemplate.END));
@@ -52,6 +53,12 @@ public final class ChatRenderer {
         return toolSupport;
     }
 
+    public ReasoningTags reasoningTags() {
+        return template.layout().thoughts() == MessageLayout.Thoughts.SQUARE_TAGS
+                ? ReasoningTags.SQUARE
+                : ReasoningTags.ANGLE;
+    }
+
     public SpecialTokenMatcher tokens() {
         return tokens;
     }
@@ -66,6 +73,12 @@ public final class ChatRenderer {
      * tool definitions are appended to the system message.
      */
     public ChatRequest adapt(ChatRequest request) {
+        if (reasoningTags() == ReasoningTags.SQUARE) {
+            List<ChatMessage> messages = request.messages().stream()
+                    .map(ChatMessage::withSeparateReasoning)
+                    .toList();
+            return toolSupport.adapt(new ChatRequest(messages, request.tools(), request.options()));
+        }
         if (chatMl.isEmpty() || request.tools() == null) {
             return toolSupport.adapt(request);
         }

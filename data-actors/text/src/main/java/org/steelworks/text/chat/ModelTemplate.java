@@ -2,7 +2,6 @@ package org.steelworks.text.chat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.time.LocalDateTime;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +15,7 @@ import org.steelworks.text.chat.template.value.UnknownConstruct;
  *
  * @param tokens the special tokens by variable name, such as {@code bos_token}
  */
-public record ModelTemplate(JinjaTemplate program, Map<String, String> tokens) {
+public record ModelTemplate(JinjaTemplate program, Map<String, String> tokens, MessageLayout layout) {
 
     /** The fixed date for probes and training, so that samples do not depend on the current day. */
     public static final LocalDateTime FIXED_DATE = LocalDateTime.of(2000, 1, 1, 0, 0);
@@ -34,7 +33,7 @@ public record ModelTemplate(JinjaTemplate program, Map<String, String> tokens) {
      * @throws UnknownConstruct if the template uses an unsupported Jinja feature
      */
     public static ModelTemplate of(String template, Map<String, String> tokens) {
-        ModelTemplate parsed = new ModelTemplate(JinjaTemplate.of(template), tokens);
+        ModelTemplate parsed = new ModelTemplate(JinjaTemplate.of(template), tokens, MessageLayout.STANDARD);
         for (List<ChatMessage> conversation : List.of(
                 List.of(USER), List.of(new ChatMessage("system", "Be brief."), USER), List.of(USER, ASSISTANT, USER))) {
             try {
@@ -44,6 +43,10 @@ public record ModelTemplate(JinjaTemplate program, Map<String, String> tokens) {
             }
         }
         return parsed;
+    }
+
+    ModelTemplate withLayout(MessageLayout other) {
+        return new ModelTemplate(program, tokens, other);
     }
 
     /**
@@ -62,14 +65,10 @@ public record ModelTemplate(JinjaTemplate program, Map<String, String> tokens) {
      * text.
      */
     public MarkedText render(ChatRequest request, boolean addGenerationPrompt, LocalDateTime now) {
-        List<Map<String, Object>> messages = new ArrayList<>();
-        for (ChatMessage message : request.messages()) {
-            messages.add(TemplateValues.message(message, messages.size()));
-        }
         Map<String, Object> values = new HashMap<>();
         request.options().forEach((name, value) -> values.put(name, TemplateValues.json(value, MarkedText.MESSAGE)));
         values.putAll(tokens);
-        values.put("messages", messages);
+        values.put("messages", layout.messages(request));
         values.put("add_generation_prompt", addGenerationPrompt);
         values.put("tools", TemplateValues.json(request.tools(), MessagePart.TOOLS));
         values.put("documents", null);

@@ -18,16 +18,17 @@ public record Reasoning(String text, String answer) {
     /** @param startsInReasoning whether the prompt has opened the block */
     public static Reasoning split(String output, boolean startsInReasoning) {
         String rest = output.stripLeading();
-        if (rest.startsWith(OPEN)) {
-            rest = rest.substring(OPEN.length());
+        ReasoningTags tags = ReasoningTags.atStartOf(rest).orElse(ReasoningTags.ANGLE);
+        if (rest.startsWith(tags.open())) {
+            rest = rest.substring(tags.open().length());
         } else if (!startsInReasoning) {
             return new Reasoning("", output);
         }
-        int end = rest.indexOf(CLOSE);
+        int end = rest.indexOf(tags.close());
         return end < 0
                 ? new Reasoning(rest.strip(), "")
                 : new Reasoning(
                         rest.substring(0, end).strip(),
-                        rest.substring(end + CLOSE.length()).stripLeading());
+                        rest.substring(end + tags.close().length()).stripLeading());
     }
 }

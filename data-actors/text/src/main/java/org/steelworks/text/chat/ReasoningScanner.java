@@ -22,13 +22,15 @@ public final class ReasoningScanner {
         ANSWER
     }
 
+    private final ReasoningTags tags;
     private final boolean startsInReasoning;
     private State state = State.START;
     private String buffer = "";
     private boolean hasReasoning;
 
     /** @param startsInReasoning whether the prompt has opened the reasoning */
-    public ReasoningScanner(boolean startsInReasoning) {
+    public ReasoningScanner(ReasoningTags tags, boolean startsInReasoning) {
+        this.tags = tags;
         this.startsInReasoning = startsInReasoning;
     }
 
@@ -49,20 +51,20 @@ public final class ReasoningScanner {
         String gap = "";
         if (state == State.START) {
             String start = buffer.stripLeading();
-            if (start.startsWith(Reasoning.OPEN)) {
-                block = take(buffer.length() - start.length() + Reasoning.OPEN.length());
+            if (start.startsWith(tags.open())) {
+                block = take(buffer.length() - start.length() + tags.open().length());
                 state = State.INSIDE;
-            } else if (isLast || !Reasoning.OPEN.startsWith(start)) {
+            } else if (isLast || !tags.open().startsWith(start)) {
                 state = startsInReasoning ? State.INSIDE : State.ANSWER;
             }
         }
         if (state == State.INSIDE) {
-            int close = buffer.indexOf(Reasoning.CLOSE);
+            int close = buffer.indexOf(tags.close());
             int end = close >= 0 ? close : isLast ? buffer.length() : partialCloseTagStart();
             String confirmedText = buffer.substring(0, end).stripTrailing();
             reasoning = hasReasoning ? confirmedText : confirmedText.stripLeading();
             hasReasoning |= !confirmedText.isEmpty();
-            block += take(close >= 0 ? close + Reasoning.CLOSE.length() : isLast ? end : confirmedText.length());
+            block += take(close >= 0 ? close + tags.close().length() : isLast ? end : confirmedText.length());
             state = close >= 0 ? State.GAP : State.INSIDE;
         }
         if (state == State.GAP) {
@@ -74,8 +76,8 @@ public final class ReasoningScanner {
 
     /** Returns the start of a partial closing tag at the end of the buffer, or the buffer's length if there is none. */
     private int partialCloseTagStart() {
-        int at = buffer.lastIndexOf(Reasoning.CLOSE.charAt(0));
-        return at >= 0 && Reasoning.CLOSE.startsWith(buffer.substring(at)) ? at : buffer.length();
+        int at = buffer.lastIndexOf(tags.close().charAt(0));
+        return at >= 0 && tags.close().startsWith(buffer.substring(at)) ? at : buffer.length();
     }
 
     private String take(int length) {

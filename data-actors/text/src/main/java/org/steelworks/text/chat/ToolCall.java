@@ -20,7 +20,10 @@ public record ToolCall(String name, JsonNode arguments, String id) {
 
     /** Formats the call as assistant message text. */
     public String text() {
-        JsonNode call = JsonNodeFactory.instance.objectNode().put("name", name).set("arguments", arguments);
-        return BEGIN + call + END;
+        return BEGIN + json() + END;
+    }
+
+    JsonNode json() {
+        return JsonNodeFactory.instance.objectNode().put("name", name).set("arguments", arguments);
     }
 }

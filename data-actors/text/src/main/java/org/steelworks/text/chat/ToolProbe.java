@@ -45,6 +45,10 @@ final class ToolProbe {
         return tools != null;
     }
 
+    boolean rendersReasoning() {
+        return render(null, QUESTION, ANSWER.withReasoning(VALUE)).contains(VALUE);
+    }
+
     boolean renders(ToolCall call) {
         return renderedCalls(call).contains(VALUE);
     }

@@ -1,12 +1,6 @@
 package org.steelworks.text.chat;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
-import com.fasterxml.jackson.core.util.Separators;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.node.TextNode;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -17,17 +11,6 @@ import java.util.Set;
  * drop or reject is inlined as message text instead. Immutable and thread-safe.
  */
 public final class ToolSupport {
-    /** Writes JSON with the same spacing as a template's {@code tojson}. */
-    private static final ObjectWriter JSON = new ObjectMapper()
-            .writer(new DefaultPrettyPrinter(Separators.createDefaultInstance()
-                            .withObjectFieldValueSpacing(Separators.Spacing.AFTER)
-                            .withObjectEntrySpacing(Separators.Spacing.AFTER)
-                            .withArrayValueSpacing(Separators.Spacing.AFTER)
-                            .withObjectEmptySeparator("")
-                            .withArrayEmptySeparator(""))
-                    .withObjectIndenter(null)
-                    .withArrayIndenter(null));
-
     private final boolean rendersTools;
     private final boolean rendersCalls;
     private final boolean rendersResults;
@@ -36,7 +19,7 @@ public final class ToolSupport {
     private final Set<CallIdRewriter.Kind> rejectedIdKinds = EnumSet.noneOf(CallIdRewriter.Kind.class);
     private final List<CallFormat> formats = new ArrayList<>();
 
-    private ToolSupport(ToolProbe probe) {
+    private ToolSupport(ToolProbe probe, MessageLayout.Calls calls) {
         ToolCall asObject = CallFormat.PROBE;
         ToolCall asString = withStringArguments(asObject);
         needsStringArguments =
@@ -62,6 +45,11 @@ public final class ToolSupport {
             return;
         }
         probe.format(call).ifPresent(this::add);
+        if (calls == MessageLayout.Calls.JSON_LIST) {
+            // No template shows these models the list, and they also write a single call without it.
+            CallFormat.of(calls.open + ToolText.json(asObject.json()) + calls.close)
+                    .ifPresent(formats::add);
+        }
         if (!rendersTools && !formats.isEmpty()) {
             // The inlined tool definitions (see ToolText) instruct the model to use this format.
             add(CallFormat.PLAIN);
@@ -72,7 +60,7 @@ public final class ToolSupport {
     }
 
     public static ToolSupport of(ModelTemplate template) {
-        return new ToolSupport(new ToolProbe(template));
+        return new ToolSupport(new ToolProbe(template), template.layout().calls());
     }
 
     private List<ToolCall> precedingCalls(ToolCall call) {
@@ -160,13 +148,9 @@ public final class ToolSupport {
                 message.name());
     }
 
-    private static ToolCall withStringArguments(ToolCall call) {
-        try {
-            return call.arguments().isTextual()
-                    ? call
-                    : new ToolCall(call.name(), TextNode.valueOf(JSON.writeValueAsString(call.arguments())), call.id());
-        } catch (JsonProcessingException e) {
-            throw new UncheckedIOException(e);
-        }
+    static ToolCall withStringArguments(ToolCall call) {
+        return call.arguments().isTextual()
+                ? call
+                : new ToolCall(call.name(), TextNode.valueOf(ToolText.json(call.arguments())), call.id());
     }
 }

@@ -43,6 +43,10 @@ public final class Turns {
     public static final List<String> ROLE_FIELDS = List.of("role", "from", "speaker", "author", "角色");
     public static final List<String> CONTENT_FIELDS = List.of("content", "value", "text", "message", "utterance", "内容");
 
+    /** The fields in which rows and messages hold images, audio and video. */
+    public static final List<String> MEDIA_FIELDS =
+            List.of("image", "images", "image_url", "audio", "audios", "audio_url", "video", "videos", "video_url");
+
     private static final Map<String, Set<String>> ROLE_ALIASES = Map.of(
             "user", Set.of("user", "human", "prompter", "question", "customer", "client", "instruction", "用户", "人类"),
             "assistant",

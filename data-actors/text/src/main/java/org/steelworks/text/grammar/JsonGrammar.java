@@ -12,6 +12,7 @@ import static org.steelworks.text.grammar.Grammar.sequence;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * Grammars for JSON syntax. Whitespace and numbers have bounded length, because a small model could otherwise extend
@@ -48,7 +49,7 @@ public final class JsonGrammar {
     public static final Grammar OBJECT = map(VALUE);
 
     /** A member of an object. */
-    record Member(Grammar key, Grammar value, boolean required) {}
+    record Member(String name, Grammar key, Grammar value, boolean required) {}
 
     private JsonGrammar() {}
 
@@ -119,21 +120,28 @@ public final class JsonGrammar {
 
     /** An object with these members in this order, and no others. */
     static Grammar object(List<Member> members) {
+        if (members.isEmpty()) {
+            return literal("{}");
+        }
+        Grammar content = inOrder(members, member -> sequence(member.key, COLON, member.value), COMMA);
+        return enclosed("{", content, members.stream().noneMatch(Member::required), "}");
+    }
+
+    /** At least one of the members, and all required ones, in this order. */
+    static Grammar inOrder(List<Member> members, Function<Member, Grammar> spelling, Grammar separator) {
         List<Grammar> starts = new ArrayList<>();
         Grammar rest = EMPTY;
         for (int i = members.size() - 1; i >= 0; i--) {
             Member member = members.get(i);
-            Grammar pair = sequence(member.key, COLON, member.value);
+            Grammar pair = spelling.apply(member);
             if (member.required) {
                 starts.clear();
             }
             starts.add(sequence(pair, rest));
-            Grammar later = sequence(COMMA, pair);
+            Grammar later = sequence(separator, pair);
             rest = sequence(member.required ? later : optional(later), rest);
         }
-        return starts.isEmpty()
-                ? literal("{}")
-                : enclosed("{", choice(starts), members.stream().noneMatch(Member::required), "}");
+        return choice(starts);
     }
 
     static Grammar enclosed(String open, Grammar content, boolean canBeEmpty, String close) {

@@ -50,6 +50,22 @@ final class ObjectSchema {
     }
 
     Grammar grammar() {
+        Set<String> required = requiredNames();
+        return isMap(required) ? mapGrammar() : JsonGrammar.object(members(required));
+    }
+
+    /** The grammar of the properties as the arguments of a call. */
+    Grammar arguments(ArgumentGrammar syntax) {
+        Set<String> required = requiredNames();
+        boolean isFree = allowsAnyKey()
+                && additional.equals(BooleanNode.TRUE)
+                && patterns.isEmpty()
+                && minProperties == 0
+                && maxProperties == Grammar.UNBOUNDED;
+        return isMap(required) && isFree ? syntax.any() : syntax.of(members(required));
+    }
+
+    private Set<String> requiredNames() {
         JsonNode node = compiler.budget.countEntries(schema.path("required"));
         Set<String> required = new LinkedHashSet<>();
         node.forEach(name -> required.add(name.textValue()));
@@ -63,15 +79,17 @@ final class ObjectSchema {
             throw RefusedSchema.tooLarge(
                     "patternProperties at " + path + " has more than " + MAX_PATTERNS + " patterns");
         }
+        return required;
+    }
+
+    private boolean isMap(Set<String> required) {
         boolean allowsUnnamedKeys = properties.isMissingNode()
                 || Keywords.hasAny(
                         schema, List.of("additionalProperties", "patternProperties", "propertyNames", "minProperties"));
-        return properties.isEmpty() && required.isEmpty() && allowsUnnamedKeys
-                ? mapGrammar()
-                : namedPropertiesGrammar(required);
+        return properties.isEmpty() && required.isEmpty() && allowsUnnamedKeys;
     }
 
-    private Grammar namedPropertiesGrammar(Set<String> required) {
+    private List<JsonGrammar.Member> members(Set<String> required) {
         Set<String> names = new LinkedHashSet<>();
         properties.fieldNames().forEachRemaining(names::add);
         names.addAll(required);
@@ -87,11 +105,11 @@ final class ObjectSchema {
             String childPath = path + "/properties/" + name;
             if (!required.contains(name)) {
                 compiler.ifSatisfiable(property, childPath)
-                        .ifPresent(value -> members.add(new JsonGrammar.Member(key, value, false)));
+                        .ifPresent(value -> members.add(new JsonGrammar.Member(name, key, value, false)));
             } else if (property.equals(BooleanNode.FALSE)) {
                 throw RefusedSchema.unsatisfiable(path, "the required property '" + name + "' is not allowed");
             } else {
-                members.add(new JsonGrammar.Member(key, compiler.value(property, childPath), true));
+                members.add(new JsonGrammar.Member(name, key, compiler.value(property, childPath), true));
             }
         }
         if (minProperties > required.size() || maxProperties < members.size()) {
@@ -100,7 +118,7 @@ final class ObjectSchema {
                     minProperties > required.size() ? "minProperties" : "maxProperties",
                     " with named properties: use required instead");
         }
-        return JsonGrammar.object(members);
+        return members;
     }
 
     /** The combined schema for the value of the property with this name. */

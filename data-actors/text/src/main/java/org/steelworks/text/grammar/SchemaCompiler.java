@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -63,15 +64,41 @@ public final class SchemaCompiler {
      * @throws RefusedSchema as {@link #compile}
      */
     public Grammar compileObject(JsonNode schema) {
-        if (schema.has("type") && !schema.get("type").asText().equals("object")) {
-            throw RefusedSchema.invalid("#/type", "\"object\"");
-        }
+        requireObjectType(schema);
         return compile(schema, JsonNodeFactory.instance.objectNode().put("type", "object"));
     }
 
+    /**
+     * The grammar of a call's arguments that satisfy a schema, which must name its properties at its top level.
+     *
+     * @throws RefusedSchema as {@link #compile}
+     */
+    public Grammar compileArguments(JsonNode schema, ArgumentGrammar syntax) {
+        requireObjectType(schema);
+        for (String keyword : List.of("$ref", "allOf", "anyOf", "oneOf", "const", "enum")) {
+            if (schema.has(keyword)) {
+                throw RefusedSchema.unsupported(
+                        "#", keyword, " in this model's format of calls: list the properties there");
+            }
+        }
+        return compileRoot(
+                schema, () -> new ObjectSchema(this, Keywords.constraintsOf(budget.countEntries(schema), "#"), "#")
+                        .arguments(syntax));
+    }
+
+    private static void requireObjectType(JsonNode schema) {
+        if (schema.has("type") && !schema.get("type").asText().equals("object")) {
+            throw RefusedSchema.invalid("#/type", "\"object\"");
+        }
+    }
+
     private Grammar compile(JsonNode schema, ObjectNode extraKeywords) {
+        return compileRoot(schema, () -> value(Keywords.merged(extraKeywords, schema, "type", "#"), "#"));
+    }
+
+    private Grammar compileRoot(JsonNode schema, Supplier<Grammar> root) {
         references = new SchemaRefResolver(schema, budget, this::value);
-        Grammar grammar = references.unrolled(() -> value(Keywords.merged(extraKeywords, schema, "type", "#"), "#"));
+        Grammar grammar = references.unrolled(root);
         if (grammar.minLength() > CompileBudget.MAX_CHARACTERS) {
             throw RefusedSchema.tooLarge("its shortest value has more than " + CompileBudget.MAX_CHARACTERS + " bytes");
         }

@@ -2,8 +2,10 @@ package org.steelworks.text.chat;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -12,13 +14,34 @@ class CallScannerTest {
     private static final String PARSED_CALL = "[tide {\"at\": 1.50}]";
     private static final CallFormat UNTAGGED_FORMAT = new CallFormat("{\"name\": ", ", \"parameters\": ", "}", "");
 
+    private static final CallFormat XML = new CallFormat(
+            "<tool_call>\n<function=",
+            "",
+            "\n</tool_call>",
+            "\n</tool_call>\n<tool_call>\n<function=",
+            CallFormat.Arguments.XML);
+    private static final CallFormat PYTHON =
+            new CallFormat("<calls>[", "", "]</calls>", ", ", CallFormat.Arguments.PYTHON);
+    private static final JsonNode SCHEMA = PythonArguments.parseLiteral(
+                    "{'$defs': {'code': {'enum': ['1', '2']}}, 'properties': {'port': {'type': 'string'}, 'at': {'type': 'number'},"
+                            + " 'code': {'$ref': '#/$defs/code'}, 'note': {'anyOf': [{'type': 'string'}, {'type': 'null'}]}, 'high': {'type': ['boolean']}}}")
+            .orElseThrow();
+
+    private static String xml(String... namesAndValues) {
+        StringBuilder call = new StringBuilder("<tool_call>\n<function=tide>\n");
+        for (int i = 0; i < namesAndValues.length; i += 2) {
+            call.append("<parameter=" + namesAndValues[i] + ">\n" + namesAndValues[i + 1] + "\n</parameter>\n");
+        }
+        return call + "</function>\n</tool_call>";
+    }
+
     /** Scans an answer with every chunk size, checks that the results agree, and returns the result. */
     private static String scan(CallFormat format, int maxCalls, String answer) {
         Set<String> results = new HashSet<>();
         for (int chunkSize = 1; chunkSize <= answer.length(); chunkSize++) {
             StringBuilder parts = new StringBuilder();
-            CallScanner scanner =
-                    new CallScanner(List.of(format), Set.of("tide"), maxCalls, new CallScanner.Listener() {
+            CallScanner scanner = new CallScanner(
+                    List.of(format), Map.of("tide", SCHEMA), ReasoningTags.ANGLE, maxCalls, new CallScanner.Listener() {
                         @Override
                         public void text(String text) {
                             parts.append(text);
@@ -48,6 +71,53 @@ class CallScannerTest {
         assertThat(scan(CallFormat.PLAIN, 9, "If a <b, <" + CALL + "\n" + CALL + "\n"))
                 .isEqualTo("If a <b, <" + PARSED_CALL + PARSED_CALL);
         assertThat(scan(CallFormat.PLAIN, 1, "Wait.\n" + CALL + "\n" + CALL)).isEqualTo("Wait." + PARSED_CALL);
+    }
+
+    @Test
+    void shouldTypeXmlArgumentsByTheSchema() {
+        assertThat(scan(
+                        XML,
+                        9,
+                        "Wait.\n\n" + xml("port", "42", "at", "1.50", "code", "2", "high", "True") + "\n" + xml()))
+                .isEqualTo("Wait.[tide {\"port\": \"42\", \"at\": 1.50, \"code\": \"2\", \"high\": true}][tide {}]");
+        assertThat(scan(XML, 9, xml("note", "None", "at", "noon", "other", "[1, {\"a\": null}]", "port", "")))
+                .isEqualTo("[tide {\"note\": null, \"at\": \"noon\", \"other\": [1, {\"a\": null}], \"port\": \"\"}]");
+        assertThat(scan(XML, 9, xml("note", "  \"a\" </function> </parameter> b\n")))
+                .isEqualTo("[tide {\"note\": \"  \\\"a\\\" </function> </parameter> b\\n\"}]");
+    }
+
+    @Test
+    void shouldReadPythonCalls() {
+        assertThat(scan(PYTHON, 9, "<calls>[tide(port='St John's (N)', at=-1.50,), tide()]</calls>Done."))
+                .isEqualTo("[tide {\"port\": \"St John's (N)\", \"at\": -1.50}][tide {}]Done.");
+        assertThat(scan(PYTHON, 9, "<calls>[tide(a=[True, null, (1, 2)], b={'c': \"\\u00e9\\n\\d)\"})]</calls>"))
+                .isEqualTo("[tide {\"a\": [true, null, [1, 2]], \"b\": {\"c\": \"é\\n\\\\d)\"}}]");
+    }
+
+    @Test
+    void shouldReturnMalformedXmlAndPythonCallsAsText() {
+        for (String answer : List.of(
+                xml("at", "1").replace("tide", "tides"),
+                xml("at", "1", "at", "2"),
+                xml("at", "1", "port", "a").replaceFirst("</parameter>\n", ""),
+                xml("at", "1").replace("</parameter>", ""),
+                xml("at", "1").replace("</tool_call>", ""),
+                xml().replace("</function>", "words</function>"))) {
+            assertThat(scan(XML, 9, answer)).isEqualTo(answer);
+        }
+        for (String call : List.of(
+                "tide(1)",
+                "tide(at=x)",
+                "tide(at=1 b=2)",
+                "tide(at=1, at=2)",
+                "tide(at=\"1)",
+                "ebb()",
+                "tide(at=" + "[".repeat(101) + ")")) {
+            String answer = "<calls>[" + call + "]</calls>";
+            assertThat(scan(PYTHON, 9, answer)).isEqualTo(answer);
+        }
+        assertThat(scan(PYTHON, 9, "<calls>[tide(1)]</calls><calls>[tide()]</calls>"))
+                .isEqualTo("<calls>[tide(1)]</calls>[tide {}]");
     }
 
     @Test

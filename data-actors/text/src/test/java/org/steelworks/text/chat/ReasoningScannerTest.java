@@ -25,7 +25,7 @@ class ReasoningScannerTest {
                     .mapToObj(WORDS::get)
                     .collect(Collectors.joining());
             boolean startsInside = random.nextBoolean();
-            ReasoningScanner scanner = new ReasoningScanner(startsInside);
+            ReasoningScanner scanner = new ReasoningScanner(ReasoningTags.ANGLE, startsInside);
             List<Parts> parts = new ArrayList<>();
             int chunkSize = 1 + random.nextInt(12);
             for (int offset = 0; offset < text.length(); offset += chunkSize) {

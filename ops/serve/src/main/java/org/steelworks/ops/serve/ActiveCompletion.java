@@ -66,7 +66,8 @@ final class ActiveCompletion {
                     params.reasoning(),
                     toolCallFormats.isEmpty()
                             ? choiceListener
-                            : new ToolCallExtractor(index, params.tools(), toolCallFormats, choiceListener)));
+                            : new ToolCallExtractor(
+                                    index, params.tools(), toolCallFormats, model.reasoningTags(), choiceListener)));
         }
         for (int index = 0; index < choices.size(); index++) {
             begin(index, seed + index % params.samplingParams().choices());

@@ -8,15 +8,21 @@ import static org.steelworks.text.grammar.Grammar.range;
 import static org.steelworks.text.grammar.Grammar.repeat;
 import static org.steelworks.text.grammar.Grammar.sequence;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.TextNode;
 import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.steelworks.text.chat.CallFormat;
-import org.steelworks.text.chat.Reasoning;
+import org.steelworks.text.chat.ReasoningTags;
+import org.steelworks.text.grammar.ArgumentGrammar;
 import org.steelworks.text.grammar.Grammar;
 import org.steelworks.text.grammar.JsonGrammar;
 import org.steelworks.text.grammar.RefusedSchema;
@@ -28,6 +34,8 @@ import org.steelworks.text.grammar.SchemaCompiler;
  */
 final class AnswerGrammar {
     private static final String FORMAT = "response_format";
+    private static final JsonNode NO_PARAMETERS =
+            JsonNodeFactory.instance.objectNode().set("properties", JsonNodeFactory.instance.objectNode());
     private static final Grammar SPACE = choice(range('\t', '\r'), literal(" "));
     /** White space after the reasoning is limited, so that a model cannot fill the answer with it. */
     private static final Grammar LIMITED_WHITESPACE = repeat(SPACE, 0, 4);
@@ -48,10 +56,15 @@ final class AnswerGrammar {
     /** The model's tool call formats, or empty if tool calls are unconstrained. */
     private final List<CallFormat> callFormats;
 
-    private final Map<String, Grammar> argumentsByName = new LinkedHashMap<>();
+    private final ReasoningTags tags;
+
+    /** The grammar of each function's arguments by its name, for each syntax among the call formats. */
+    private final Map<CallFormat.Arguments, Map<String, Grammar>> argumentGrammars =
+            new EnumMap<>(CallFormat.Arguments.class);
 
     AnswerGrammar(RequestFields fields, ToolOptions tools, ServedModel model) {
         this.tools = tools;
+        this.tags = model.reasoningTags();
         this.leadingSpace = model.dropsLeadingSpace() ? optional(literal(" ")) : Grammar.EMPTY;
         this.responseFormatGrammar = responseFormatGrammar(fields);
         boolean strict = tools.callable().values().stream().anyMatch(function -> function.flag("strict"));
@@ -59,7 +72,11 @@ final class AnswerGrammar {
             callFormats = List.of();
             return;
         }
-        callFormats = model.callFormats();
+        // The first format with a marker decides what may follow it.
+        Set<String> markers = new HashSet<>();
+        callFormats = model.callFormats().stream()
+                .filter(format -> markers.add(format.marker()))
+                .toList();
         if (callFormats.isEmpty()) {
             throw ApiError.unsupported(
                     "tool_choice",
@@ -67,7 +84,13 @@ final class AnswerGrammar {
                             + " are not supported for this model:"
                             + " its chat template writes calls in a format that the server cannot parse; omit them");
         }
-        tools.callable().forEach((name, function) -> argumentsByName.put(name, arguments(function)));
+        for (CallFormat format : callFormats) {
+            argumentGrammars.computeIfAbsent(format.arguments(), syntax -> {
+                Map<String, Grammar> byName = new LinkedHashMap<>();
+                tools.callable().forEach((name, function) -> byName.put(name, arguments(function, syntax)));
+                return byName;
+            });
+        }
     }
 
     /** Whether the answer may be free text. */
@@ -92,13 +115,13 @@ final class AnswerGrammar {
         callFormats.forEach(format -> options.add(sequence(literal(format.marker()), callsAfterMarker(format))));
         responseFormatGrammar.filter(json -> !tools.required()).ifPresent(options::add);
         Grammar answer = choice(options);
-        Grammar reasoningThenAnswer = Grammar.textThrough(Reasoning.CLOSE, sequence(LIMITED_WHITESPACE, answer));
+        Grammar reasoningThenAnswer = Grammar.textThrough(tags.close(), sequence(LIMITED_WHITESPACE, answer));
         if (startsInReasoning) {
             return List.of(reasoningThenAnswer);
         }
         return List.of(sequence(
                 leadingSpace,
-                mayReason ? choice(answer, sequence(literal(Reasoning.OPEN), reasoningThenAnswer)) : answer));
+                mayReason ? choice(answer, sequence(literal(tags.open()), reasoningThenAnswer)) : answer));
     }
 
     private Optional<Grammar> responseFormatGrammar(RequestFields fields) {
@@ -148,23 +171,24 @@ final class AnswerGrammar {
         Grammar answer = format.marker().isEmpty()
                 ? sequence(space, choice(callsAfterMarker(format), untaggedText()))
                 : Grammar.textUntil(format.marker(), callsAfterMarker(format));
-        Grammar reasoningThenAnswer = Grammar.textUntil(Reasoning.CLOSE, answer);
+        Grammar reasoningThenAnswer = Grammar.textUntil(tags.close(), answer);
         return startsInReasoning
                 ? reasoningThenAnswer
-                : choice(answer, sequence(space, literal(Reasoning.OPEN), reasoningThenAnswer));
+                : choice(answer, sequence(space, literal(tags.open()), reasoningThenAnswer));
     }
 
     /**
      * Matches text that starts with neither the reasoning tag nor a brace. In formats without a marker, a leading brace
      * starts a tool call.
      */
-    private static Grammar untaggedText() {
+    private Grammar untaggedText() {
         List<Grammar> texts = new ArrayList<>();
-        texts.add(sequence(choice(range('!', '<' - 1), range('<' + 1, '{' - 1), range('{' + 1, 0xFF)), ANY_TEXT));
-        for (int i = 1; i < Reasoning.OPEN.length(); i++) {
-            char next = Reasoning.OPEN.charAt(i);
+        char first = tags.open().charAt(0);
+        texts.add(sequence(choice(range('!', first - 1), range(first + 1, '{' - 1), range('{' + 1, 0xFF)), ANY_TEXT));
+        for (int i = 1; i < tags.open().length(); i++) {
+            char next = tags.open().charAt(i);
             Grammar other = choice(range(0, next - 1), range(next + 1, 0xFF));
-            texts.add(sequence(literal(Reasoning.OPEN.substring(0, i)), optional(sequence(other, ANY_TEXT))));
+            texts.add(sequence(literal(tags.open().substring(0, i)), optional(sequence(other, ANY_TEXT))));
         }
         return optional(choice(texts));
     }
@@ -172,10 +196,12 @@ final class AnswerGrammar {
     private Grammar callsAfterMarker(CallFormat format) {
         Grammar beforeArguments = literalWithOptionalId(format.beforeArguments());
         List<Grammar> functions = new ArrayList<>();
-        argumentsByName.forEach((name, arguments) -> functions.add(sequence(
-                literal(format.isJsonObject() ? TextNode.valueOf(name).toString() : name),
-                beforeArguments,
-                arguments)));
+        argumentGrammars
+                .get(format.arguments())
+                .forEach((name, arguments) -> functions.add(sequence(
+                        literal(format.isJsonObject() ? TextNode.valueOf(name).toString() : name),
+                        beforeArguments,
+                        arguments)));
         Grammar call = choice(functions);
         Grammar additionalCalls = tools.parallel() && !format.between().isEmpty()
                 ? repeat(sequence(literalWithOptionalId(format.between()), call), 0, UNBOUNDED)
@@ -204,7 +230,24 @@ final class AnswerGrammar {
         return choice(withId, literal(CallFormat.withoutId(part)));
     }
 
-    private Grammar arguments(RequestFields function) {
+    private Grammar arguments(RequestFields function, CallFormat.Arguments syntax) {
+        return switch (syntax) {
+            case JSON -> jsonArguments(function);
+            case PYTHON -> arguments(function, ArgumentGrammar.PYTHON);
+            case XML -> arguments(function, ArgumentGrammar.XML);
+        };
+    }
+
+    private Grammar arguments(RequestFields function, ArgumentGrammar syntax) {
+        if (!tools.required() && !function.flag("strict")) {
+            return syntax.any();
+        }
+        JsonNode schema =
+                function.node("parameters").filter(given -> !given.isEmpty()).orElse(NO_PARAMETERS);
+        return compiled(function.path("parameters"), () -> compiler.compileArguments(schema, syntax));
+    }
+
+    private Grammar jsonArguments(RequestFields function) {
         if (!tools.required() && !function.flag("strict")) {
             return JsonGrammar.OBJECT;
         }

@@ -8,13 +8,14 @@ import java.util.Map;
 import java.util.Set;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ToolCall;
+import org.steelworks.text.chat.Turns;
 
 /** Reads the messages of a chat request. Unknown keys are ignored, because clients send back whatever they have stored. */
 final class ChatMessages {
     private static final Set<String> ROLES = Set.of("system", "user", "assistant", "tool");
     private static final Map<String, String> ALIASES = Map.of("developer", "system", "function", "tool");
     private static final Set<String> TEXT_PARTS = Set.of("text", "input_text", "output_text");
-    private static final Set<String> EMPTY_VALUES = Set.of("[]", "{}", "false");
+    private static final Set<String> EMPTY_VALUES = Set.of("[]", "{}", "false", "\"\"");
     private static final String TEXT_ONLY = "models accept only text input";
 
     private ChatMessages() {}
@@ -42,9 +43,8 @@ final class ChatMessages {
                     fields.path("role"),
                     fields.path("role") + " must be system, user, assistant or tool, not '" + role + "'");
         }
-        fields.rejectUnlessNeutral("images", TEXT_ONLY, EMPTY_VALUES)
-                .rejectUnlessNeutral("audio", TEXT_ONLY, EMPTY_VALUES)
-                .rejectUnlessNeutral("prefix", "an answer is always a new message", EMPTY_VALUES)
+        Turns.MEDIA_FIELDS.forEach(name -> fields.rejectUnlessNeutral(name, TEXT_ONLY, EMPTY_VALUES));
+        fields.rejectUnlessNeutral("prefix", "an answer is always a new message", EMPTY_VALUES)
                 .rejectUnlessNeutral("partial", "an answer is always a new message", EMPTY_VALUES);
         List<ToolCall> calls = calls(fields);
         if (!calls.isEmpty() && !role.equals("assistant")) {
@@ -109,7 +109,10 @@ final class ChatMessages {
             return part.text("refusal").orElse("");
         }
         if (!TEXT_PARTS.contains(type)) {
-            throw ApiError.unsupported(part.path("type"), part.path("type") + " must be text: " + TEXT_ONLY);
+            throw ApiError.unsupported(
+                    part.path("type"),
+                    part.path("type") + " must be text: " + TEXT_ONLY + ", not "
+                            + RequestFields.describe(part.json().path("type")));
         }
         return part.text("text").orElse("");
     }

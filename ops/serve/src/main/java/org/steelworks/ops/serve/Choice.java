@@ -95,7 +95,7 @@ final class Choice implements GenerationListener {
         this.listener = listener;
         this.detokenizer = detokenizer;
         this.stopStrings = new StopStringMatcher(stopStrings);
-        this.reasoning = options.map(chosen -> new ReasoningScanner(chosen.startsInReasoning()))
+        this.reasoning = options.map(chosen -> new ReasoningScanner(chosen.tags(), chosen.startsInReasoning()))
                 .orElse(null);
         this.separateReasoning = options.filter(ReasoningOptions::separate).isPresent();
     }
@@ -159,7 +159,7 @@ final class Choice implements GenerationListener {
             return;
         }
         String block = parts.block();
-        // special tokens have no text in an answer
+        // Special tokens have no text in an answer. Square tags stay, because nothing else separates the reasoning.
         for (String tag : List.of(Reasoning.OPEN, Reasoning.CLOSE)) {
             if (block.contains(tag) && tokenizer.specialTokens().byText().containsKey(tag)) {
                 block = block.replace(tag, "");

@@ -1,9 +1,11 @@
 package org.steelworks.ops.serve;
 
+import org.steelworks.text.chat.ReasoningTags;
+
 /**
  * Controls how a request's reasoning output is parsed and returned.
  *
  * @param startsInReasoning whether the prompt ends inside an open reasoning block
  * @param separate whether reasoning is returned in {@code reasoning_content} instead of {@code content}
  */
-record ReasoningOptions(boolean startsInReasoning, boolean separate) {}
+record ReasoningOptions(ReasoningTags tags, boolean startsInReasoning, boolean separate) {}

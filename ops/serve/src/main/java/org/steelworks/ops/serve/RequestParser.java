@@ -11,6 +11,7 @@ import java.util.Set;
 import org.steelworks.eval.classify.ClassTrie;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatRequest;
+import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.grammar.Automaton;
 import org.steelworks.text.grammar.Grammar;
 
@@ -96,10 +97,10 @@ final class RequestParser {
         boolean separate = output == ReasoningOutput.SEPARATE || !grammar.allowsText() || classes.isPresent();
         Optional<ReasoningOptions> reasoning = Optional.empty();
         List<Grammar> grammars = List.of();
-        if (separate || !tools.callable().isEmpty()) {
+        if (separate || !tools.callable().isEmpty() || model.reasoningTags() == ReasoningTags.SQUARE) {
             boolean startsInReasoning = model.opensReasoning(conversation);
             boolean mayReason = model.supportsReasoning() && !model.closesReasoning(prompt);
-            reasoning = Optional.of(new ReasoningOptions(startsInReasoning, separate));
+            reasoning = Optional.of(new ReasoningOptions(model.reasoningTags(), startsInReasoning, separate));
             grammars = grammar.grammars(startsInReasoning, mayReason);
         }
         return new GenerationRequest(

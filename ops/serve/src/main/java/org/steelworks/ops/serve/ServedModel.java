@@ -23,7 +23,7 @@ import org.steelworks.eval.inference.SharedGenerator;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.text.chat.CallFormat;
 import org.steelworks.text.chat.ChatRequest;
-import org.steelworks.text.chat.Reasoning;
+import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.grammar.TokenTrie;
 import org.steelworks.text.tokens.ChatTemplateText;
@@ -172,12 +172,16 @@ final class ServedModel implements AutoCloseable {
         return chat.referencesVariable(option);
     }
 
+    ReasoningTags reasoningTags() {
+        return chat.reasoningTags();
+    }
+
     /** Whether the template or the tokenizer has reasoning tags. */
     boolean supportsReasoning() {
         return chat.hasReasoningTags()
-                || IntStream.of(tokenizer().encode(Reasoning.CLOSE))
+                || IntStream.of(tokenizer().encode(reasoningTags().close()))
                         .mapToObj(labels::of)
-                        .anyMatch(Reasoning.CLOSE::equals);
+                        .anyMatch(reasoningTags().close()::equals);
     }
 
     /**
@@ -191,11 +195,11 @@ final class ServedModel implements AutoCloseable {
     /** Returns whether the prompt ends with the closing reasoning tag, which is how templates disable thinking. */
     boolean closesReasoning(int[] promptIds) {
         // enough tokens for the tag and the white space after it, even at one token per byte
-        int from = Math.max(0, promptIds.length - 2 * Reasoning.CLOSE.length());
+        int from = Math.max(0, promptIds.length - 2 * reasoningTags().close().length());
         return tokenizer()
                 .decode(Arrays.copyOfRange(promptIds, from, promptIds.length), false)
                 .stripTrailing()
-                .endsWith(Reasoning.CLOSE);
+                .endsWith(reasoningTags().close());
     }
 
     /** Returns the model's tool-call formats, or an empty list if its calls cannot be parsed. */
@@ -205,13 +209,13 @@ final class ServedModel implements AutoCloseable {
 
     /** The special tokens that mark reasoning. */
     Set<Integer> reasoningTokenIds() {
-        return specialTokensIn(Reasoning.OPEN + Reasoning.CLOSE);
+        return specialTokensIn(reasoningTags().open() + reasoningTags().close());
     }
 
     /** The special tokens that mark reasoning or tool calls. */
     Set<Integer> markupTokenIds() {
-        return specialTokensIn(Reasoning.OPEN
-                + Reasoning.CLOSE
+        return specialTokensIn(reasoningTags().open()
+                + reasoningTags().close()
                 + callFormats().stream().map(CallFormat::text).collect(Collectors.joining("\n")));
     }
 

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.UUID;
 import org.steelworks.text.chat.CallFormat;
 import org.steelworks.text.chat.CallScanner;
+import org.steelworks.text.chat.ReasoningTags;
 
 /** Extracts tool calls from a choice's text, and forwards the calls and the remaining text to a downstream listener. */
 final class ToolCallExtractor implements Choice.Listener, CallScanner.Listener {
@@ -18,11 +19,15 @@ final class ToolCallExtractor implements Choice.Listener, CallScanner.Listener {
     /** Tokens whose logprobs have not been forwarded yet. */
     private List<OutputToken> tokens = List.of();
 
-    ToolCallExtractor(int choiceIndex, ToolOptions tools, List<CallFormat> formats, Choice.Listener downstream) {
+    ToolCallExtractor(
+            int choiceIndex,
+            ToolOptions tools,
+            List<CallFormat> formats,
+            ReasoningTags tags,
+            Choice.Listener downstream) {
         this.choiceIndex = choiceIndex;
         this.downstream = downstream;
-        this.scanner =
-                new CallScanner(formats, tools.callable().keySet(), tools.parallel() ? Integer.MAX_VALUE : 1, this);
+        this.scanner = new CallScanner(formats, tools.schemas(), tags, tools.parallel() ? Integer.MAX_VALUE : 1, this);
         this.shortIds = formats.get(0).text().contains(CallFormat.ID_PLACEHOLDER);
         this.callFinishReason = tools.legacy() ? "function_call" : "tool_calls";
     }

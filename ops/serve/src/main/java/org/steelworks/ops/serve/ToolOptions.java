@@ -71,6 +71,13 @@ record ToolOptions(
         };
     }
 
+    /** The {@code parameters} of each callable function. */
+    Map<String, JsonNode> schemas() {
+        Map<String, JsonNode> schemas = new LinkedHashMap<>();
+        callable.forEach((name, function) -> schemas.put(name, function.json().path("parameters")));
+        return schemas;
+    }
+
     private static void add(RequestFields function, Map<String, RequestFields> functions) {
         function.flag("strict");
         if (function.node("parameters").isPresent()) {

@@ -164,6 +164,53 @@ class ReasoningAndToolCallsTest {
                 "<one>f\n```json\n{'a': 7}\n```</one>",
                 "\n<one>f\n```json\n{'a': 8}\n```</one>",
                 "</calls>");
+        model(
+                "xml",
+                "{{ '\\n' if not loop.first }}<call>\n<function={{ c.function.name }}>\n{% for k, v in c.function.arguments | items %}"
+                        + "<parameter={{ k }}>\n{{ v }}\n</parameter>\n{% endfor %}</function>\n</call>",
+                "",
+                Set.of("<call>"),
+                "<call>",
+                "\n<function=f>\n<parameter=a>\n7\n</parameter>\n</function>\n</call>",
+                "\n<call>\n<function=f>\n<parameter=a>\n8\n</parameter>\n</function>\n</call>");
+        model(
+                "lines",
+                "{{ '<calls>' if loop.first }}{{ c.function.name }}({% for k, v in c.function.arguments | items %}"
+                        + "{{ k }}={{ v | tojson }}{% endfor %}){{ '</calls>' if loop.last else '\\n' }}",
+                "",
+                Set.of("<calls>"),
+                "<calls>",
+                "f(a=7)",
+                "\nf(a=8)",
+                "</calls>");
+        model(
+                "pythonTokens",
+                "",
+                "",
+                Set.of("<|tool_call_start|>", "<|tool_call_end|>"),
+                "<|tool_call_start|>",
+                "[f(a=7)",
+                ", f(a=8)]",
+                "<|tool_call_end|>");
+        model(
+                "jsonTokens",
+                "",
+                "",
+                Set.of("<|tool_call|>", "<|/tool_call|>"),
+                "<|tool_call|>",
+                "[" + CALL,
+                ", " + CALL.replace('7', '8') + "]",
+                "<|/tool_call|>");
+        model(
+                "square",
+                "[CALLS]{{ c.function.name }}[ARGS]{{ c.function.arguments | tojson }}",
+                "",
+                Set.of("[THINK]", "[/THINK]", "[CALLS]"),
+                "[THINK]",
+                "Maybe [CALLS]f[ARGS]{}.",
+                "[/THINK]",
+                "[CALLS]",
+                "f[ARGS]{'a': 7}");
         inline = serve(ReasoningOutput.INLINE);
         separate = serve(ReasoningOutput.SEPARATE);
     }
@@ -299,6 +346,17 @@ class ReasoningAndToolCallsTest {
     }
 
     @Test
+    void shouldReturnReasoningInSquareTags() throws Exception {
+        String thought = "Maybe [CALLS]f[ARGS]{}.";
+        String block = "[THINK]" + thought + "[/THINK]";
+
+        assertThat(ask(inline, "square", "").content()).startsWith(block);
+        assertThat(ask(inline, "square", STRICT_TOOLS)).isEqualTo(new Reply("", block, PARSED_CALL, "tool_calls"));
+        assertThat(ask(separate, "square", TOOLS)).isEqualTo(new Reply(thought, "", PARSED_CALL, "tool_calls"));
+        assertThat(ask(inline, "square", REQUIRED_TOOLS)).isEqualTo(new Reply(thought, "", PARSED_CALL, "tool_calls"));
+    }
+
+    @Test
     void shouldNotEscapeAConstraintThroughTheReasoning() throws Exception {
         assertThat(ask(inline, "wrong", TOOLS).calls()).isEqualTo("f{'a': 1}");
         assertThat(ask(inline, "wrong", STRICT_TOOLS + ",'max_tokens':5").calls())
@@ -349,7 +407,7 @@ class ReasoningAndToolCallsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"list", "named", "fenced", "python"})
+    @ValueSource(strings = {"list", "named", "fenced", "python", "xml", "lines", "pythonTokens", "jsonTokens"})
     void shouldParseToolCallsAndAcceptThemInChatHistory(String model) throws Exception {
         Reply allCalls =
                 new Reply("", "", model.equals("python") ? PARSED_CALL : PARSED_CALL + "f{'a': 8}", "tool_calls");

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.text.chat.ChatMessage;
-import org.steelworks.text.chat.Reasoning;
+import org.steelworks.text.chat.ReasoningTags;
 
 /** The message history of a chat, oldest first. */
 final class Conversation {
@@ -58,8 +58,11 @@ final class Conversation {
      */
     void addAssistantMessage(String output, boolean startsInReasoning) {
         String text = FinalAnswer.withOpeningTag(output, startsInReasoning);
-        boolean cutOff = text.stripLeading().startsWith(Reasoning.OPEN) && !text.contains(Reasoning.CLOSE);
-        turns.add(new ChatMessage(ASSISTANT, cutOff ? text + "\n" + Reasoning.CLOSE : text));
+        String missingTag = ReasoningTags.atStartOf(text)
+                .filter(tags -> !text.contains(tags.close()))
+                .map(tags -> "\n" + tags.close())
+                .orElse("");
+        turns.add(new ChatMessage(ASSISTANT, text + missingTag));
     }
 
     /** Removes the last message. */

@@ -10,6 +10,7 @@ import org.steelworks.text.chat.ChatRenderer;
 import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.MessagePart;
 import org.steelworks.text.chat.Reasoning;
+import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.chat.template.value.MarkedText;
 
 /**
@@ -22,18 +23,18 @@ final class AnswerRule {
     private static final String THINK_OPEN = Reasoning.OPEN;
     private static final String THINK_CLOSE = Reasoning.CLOSE;
 
-    /**
-     * Matches the opening think tag, the closing tag, or both at the end of a generation prompt. Otherwise it matches
-     * the empty string at the end.
-     */
-    private static final Pattern THINK_PREFILL =
-            Pattern.compile("(?:" + THINK_OPEN + "\\s*+)?(?:" + THINK_CLOSE + "\\s*+)?\\z");
-
     private static final Pattern EMPTY_THINK_BLOCK =
             Pattern.compile("\\s*+(?:" + THINK_OPEN + "\\s*+)?" + THINK_CLOSE + "\\s*+");
     private static final Pattern LEADING_THINK_OPEN = Pattern.compile("\\s*+" + THINK_OPEN + "\\s*+");
 
     private final ChatRenderer renderer;
+    private final ReasoningTags tags;
+
+    /**
+     * Matches the opening think tag, the closing tag, or both at the end of a generation prompt. Otherwise it matches
+     * the empty string at the end.
+     */
+    private final Pattern prefillPattern;
 
     /** @param trailer the template's text after the end token, such as a line feed */
     record Answer(MarkedText prompt, MarkedText target, MarkedText trailer) {
@@ -48,6 +49,9 @@ final class AnswerRule {
 
     AnswerRule(ChatRenderer renderer) {
         this.renderer = renderer;
+        this.tags = renderer.reasoningTags();
+        this.prefillPattern = Pattern.compile(
+                "(?:" + Pattern.quote(tags.open()) + "\\s*+)?(?:" + Pattern.quote(tags.close()) + "\\s*+)?\\z");
     }
 
     /**
@@ -100,17 +104,15 @@ final class AnswerRule {
             this.index = index;
             this.prompt = render(request.messages().subList(0, index), true);
             this.promptSuffix = prompt.from(prompt.endOfMessages());
-            Matcher prefillMatcher = THINK_PREFILL.matcher(promptSuffix.toString());
-            int start = promptSuffix.toString().contains("think>") && prefillMatcher.find()
-                    ? prefillMatcher.start()
-                    : promptSuffix.length();
+            Matcher prefillMatcher = prefillPattern.matcher(promptSuffix.toString());
+            int start = prefillMatcher.find() ? prefillMatcher.start() : promptSuffix.length();
             this.assistantHeader = promptSuffix.toString().substring(0, start);
             this.thinkPrefill = promptSuffix.toString().substring(start);
         }
 
         Answer answer() {
             ChatMessage message = request.messages().get(index);
-            MarkedText continuation = thinkPrefill.contains(THINK_CLOSE)
+            MarkedText continuation = thinkPrefill.contains(tags.close())
                     ? renderWithoutReasoning(message)
                     : continueThinkBlock(renderWithReasoning(message));
             int end = end(continuation);
