@@ -93,7 +93,7 @@ final class DeltaRuleCore implements Core {
 
         float decay = decay(head, z.values[z.offset(row) + stepColumn + head]);
         float strength = Gating.sigmoid(z.values[z.offset(row) + strengthColumn + head]);
-        StateKernels kernels = new ScalarStateKernels();
+        StateKernels kernels = KernelChoice.currentForStates();
         for (int value = 0; value < valueSize; value += Kernels.PANEL) {
             int panel = memoryOffset + (head * paddedValueSize + value) * keySize;
             kernels.deltaStep(state, panel, keySize, x, query, key, value, decay, strength);

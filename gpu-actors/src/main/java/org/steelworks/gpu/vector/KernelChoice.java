@@ -18,6 +18,13 @@ import org.steelworks.gpu.tensor.VectorApi;
 public final class KernelChoice {
     private static final Map<WeightFormat, CompletableFuture<Kernels>> SIMD_KERNELS = new ConcurrentHashMap<>();
 
+    /** Its first use starts the warm-up of the state kernels. */
+    private static final class States {
+        static final StateKernels SCALAR = new ScalarStateKernels();
+        static final CompletableFuture<StateKernels> BEST =
+                VectorApi.whenCompiled("generation", SCALAR, KernelChoice::openSimdStateKernels);
+    }
+
     private KernelChoice() {}
 
     /**
@@ -36,6 +43,30 @@ public final class KernelChoice {
     /** Waits for the warm-up, which takes about a second. */
     static Kernels awaitBest(WeightFormat format) {
         return simdKernels(format).join();
+    }
+
+    /** Like {@link #current}, for the state kernels. */
+    static StateKernels currentForStates() {
+        return States.BEST.getNow(States.SCALAR);
+    }
+
+    /** Like {@link #awaitBest}, for the state kernels. */
+    static StateKernels awaitBestForStates() {
+        return States.BEST.join();
+    }
+
+    private static StateKernels openSimdStateKernels() throws ReflectiveOperationException {
+        // That class is compiled separately, with the incubator module.
+        StateKernels kernels = Class.forName("org.steelworks.gpu.vector.SimdStateKernels")
+                .asSubclass(StateKernels.class)
+                .getDeclaredConstructor()
+                .newInstance();
+        float[] memory = new float[64 * Kernels.PANEL];
+        float[] x = new float[4 * Kernels.PANEL];
+        VectorApi.warmUp(List.of(
+                call -> kernels.multiplyAdd(memory, 0, memory, 0, x, 0, call == 0 ? 256 : call % 34),
+                call -> kernels.deltaStep(memory, 0, call == 0 ? 64 : 1, x, 0, 64, 128, 1, 1)));
+        return kernels;
     }
 
     private static CompletableFuture<Kernels> simdKernels(WeightFormat format) {

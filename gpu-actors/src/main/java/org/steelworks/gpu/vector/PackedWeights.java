@@ -103,6 +103,9 @@ public final class PackedWeights {
         ByteBuffer bytes = ByteBuffer.allocate(scratchLength * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         float[] rows = new float[scratchLength];
         KernelChoice.current(WeightFormat.FP32);
+        if (PagedCache.hasStates(spec())) {
+            KernelChoice.currentForStates();
+        }
         for (Parameter parameter : table.parameters()) {
             PackedMatrix matrix = matrices.get(parameter.name());
             int width = matrix == null ? (int) parameter.length() : matrix.inFeatures;
@@ -139,6 +142,9 @@ public final class PackedWeights {
     public void awaitVectorKernels() {
         KernelChoice.awaitBest(WeightFormat.FP32);
         matrices.values().forEach(matrix -> KernelChoice.awaitBest(matrix.format()));
+        if (PagedCache.hasStates(spec())) {
+            KernelChoice.awaitBestForStates();
+        }
     }
 
     public ModelSpec spec() {

@@ -44,7 +44,7 @@ final class ShortConvolution {
 
     /** Convolves a range of the columns of {@code x} into the same columns of {@code y}, and advances their tail. */
     void apply(Pass.Span span, int first, int count, Activations x, Activations y) {
-        StateKernels kernels = new ScalarStateKernels();
+        StateKernels kernels = KernelChoice.currentForStates();
         float[] tail = span.cache().state(layer);
         for (int token = 0; token < span.tokens(); token++) {
             int to = y.offset(span.row() + token) + first;

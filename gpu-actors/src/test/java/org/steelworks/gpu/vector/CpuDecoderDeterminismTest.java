@@ -67,7 +67,21 @@ class CpuDecoderDeterminismTest {
         for (int chunkSize = 1; chunkSize <= 16; chunkSize++) {
             digests.add(digest(chunkSize, 1 + chunkSize % 4));
         }
+        StateKernels best = KernelChoice.awaitBestForStates();
+        assertThat(best instanceof ScalarStateKernels).isEqualTo(lanes.contains(1));
+        assertThat(stateResults(best)).isEqualTo(stateResults(new ScalarStateKernels()));
         System.out.println(lanes + " " + digests);
+    }
+
+    /** Applies both state kernels to ranges of one array that are not aligned, and returns the array. */
+    private static float[] stateResults(StateKernels kernels) {
+        float[] x = new float[1000];
+        for (int i = 0; i < x.length; i++) {
+            x[i] = (float) StrictMath.sin(i);
+        }
+        kernels.multiplyAdd(x, 1, x, 50, x, 100, 37);
+        kernels.deltaStep(x, 301, 10, x, 3, 20, 200, 0.9f, 0.3f);
+        return x;
     }
 
     private static PackedWeights weights(WeightFormat format) throws IOException {
