@@ -62,7 +62,7 @@ public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap
     public Example read(RowValue value) {
         RowFields row = new RowFields(value, fields.values(value));
         if (!row.isMapped(FieldRole.PROMPT)) {
-            MessageReader.rejectMedia(value);
+            MessageReader.rejectReferencedMedia(value);
         }
         boolean readsReasoning =
                 !row.isMapped(FieldRole.REASONING) || row.mapped().get(FieldRole.REASONING) != null;

@@ -18,6 +18,7 @@ import org.steelworks.text.chat.Turns;
  * @param readsLossFlags false for DPO and GRPO, whose losses ignore these flags
  */
 record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
+    private static final Pattern MEDIA_PLACEHOLDER = Pattern.compile("<(image|audio|video)>");
     static final List<String> REASONING = List.of("reasoning_content", "thinking");
 
     private static final List<String> CONTENT_KEYS =
@@ -124,8 +125,19 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         return turns;
     }
 
+    /**
+     * Refuses a row whose text refers to its media with a placeholder. Without one, a field such as {@code image_url}
+     * may be any table's metadata, and is reported as not used.
+     */
+    static void rejectReferencedMedia(RowValue row) {
+        if (row.field(Turns.MEDIA_FIELDS) != null
+                && MEDIA_PLACEHOLDER.matcher(row.node().toString()).find()) {
+            rejectMedia(row);
+        }
+    }
+
     /** Refuses a row or message with an image, audio or video, because its text alone would teach something else. */
-    static void rejectMedia(RowValue item) {
+    private static void rejectMedia(RowValue item) {
         RowValue media = item.field(Turns.MEDIA_FIELDS);
         if (media != null
                 && !media.isEmpty()

@@ -50,7 +50,7 @@ class ExampleRowsTest {
                 "{'conversations': [{'from': 'human', 'value': 'a'}, {'from': 'gpt', 'value': 'b'}, {'from': 'gpt', 'value': 'c'}]} | conversations[2].value is an answer that follows an answer; expected a question between them, or one answer",
                 "{'messages': [{'role': 'user', 'content': 'a'}]} | the conversation has no answer; expected an assistant message after a user message",
                 "{'messages': [{'role': 'user', 'content': [{'type': 'image_url'}]}]} | messages[0].content[0] is of type \"image_url\"; expected a part of type \"text\"",
-                "{'question': 'What?', 'answer': 'a', 'images': ['a.png']} | images holds an image, audio or video; expected only text; remove the field if the text is complete without it",
+                "{'question': '<image>What?', 'answer': 'a', 'images': ['a.png']} | images holds an image, audio or video; expected only text; remove the field if the text is complete without it",
                 "{'messages': [{'role': 'user', 'content': 'a', 'video': 'a.mp4'}]} | messages[0].video holds an image, audio or video; expected only text; remove the field if the text is complete without it",
                 "{'messages': [{'role': 'user', 'content': [{'type': 'audio', 'text': ''}]}]} | messages[0].content[0] is of type \"audio\"; expected a part of type \"text\"",
                 "{'name': 'a'} | the record has no answer and no prompt among its fields (name); expected question with answer, instruction with output, or messages; data.fields.prompt and data.fields.answer name other fields",
