@@ -3,7 +3,7 @@
 
     python tools/make_lora_cases.py gpu-actors/src/test/resources/goldens/lora
 
-Needs PyTorch, transformers 4.51 or newer and peft 0.15 or newer.
+Needs PyTorch, transformers 5.27 and peft 0.15 or newer.
 No weights are stored: those of the model and of the adapter follow from their names, as in make_family_cases.py.
 A case has the logits, samples of each gradient, and the losses and gradient norms of STEPS steps of AdamW from B = 0.
 """
@@ -20,11 +20,12 @@ import peft
 import torch
 import transformers
 from make_family_cases import CASES as FAMILIES
-from make_family_cases import LENGTH, ROWS, SMALL, Config, error, sampled, weights
+from make_family_cases import LENGTH, ROWS, SMALL, Config, error, sampled, set_weights, weights
 from safetensors.torch import save_file
 
 STEPS = 20
 ALL = ["q_proj", "k_proj", "v_proj", "o_proj", "gate_proj", "up_proj", "down_proj"]
+EVERY = ["all-linear"]
 # name: a case of make_family_cases.py, rank, alpha and targets
 CASES: dict[str, tuple[str, int, float, list[str]]] = {
     "llama": ("llama_tied", 4, 8, ALL),
@@ -35,6 +36,12 @@ CASES: dict[str, tuple[str, int, float, list[str]]] = {
     "qwen2": ("qwen2_tied", 5, 5, ALL),
     "qwen2_query_value": ("qwen2_tied", 4, 1, ["q_proj", "self_attn.v_proj"]),
     "qwen3": ("qwen3", 2, 6, ALL),
+    "qwen3_5": ("qwen3_5", 2, 4, EVERY),
+    "gemma3": ("gemma3_tied", 3, 3, EVERY),
+    "olmo2_upper_layer": ("olmo2", 2, 2, ["layers.1.self_attn.v_proj", "layers.1.mlp.gate_proj"]),
+    "phi3": ("phi3_tied_longrope", 2, 4, EVERY),
+    "granite4": ("granite4_tied", 2, 4, EVERY),
+    "lfm3": ("lfm3_tied", 2, 2, EVERY),
 }
 
 
@@ -47,11 +54,11 @@ def build(config: Config, lora: Config) -> Any:
     base: Any = transformers.AutoModelForCausalLM.from_config(
         transformers.AutoConfig.for_model(**copy.deepcopy(config))
     )
-    model = peft.get_peft_model(
-        base, peft.LoraConfig(r=lora["rank"], lora_alpha=lora["alpha"], target_modules=lora["targets"])
-    )
-    for name, parameter in model.named_parameters():
-        parameter.data.copy_(weights(own_name(name), parameter.numel()).view_as(parameter))
+    set_weights(base)
+    targets = EVERY[0] if lora["targets"] == EVERY else lora["targets"]
+    model = peft.get_peft_model(base, peft.LoraConfig(r=lora["rank"], lora_alpha=lora["alpha"], target_modules=targets))
+    for name, parameter in trained(model).items():
+        parameter.data.copy_(weights(name, parameter.numel()).view_as(parameter))
     return model
 
 

@@ -15,7 +15,10 @@ final class HuggingFaceConfig {
     private HuggingFaceConfig() {}
 
     static ObjectNode config(ModelSpec spec, DType dtype) {
-        ObjectNode config = ModelFamilies.of(spec).exportConfig(spec);
+        return putDtype(ModelFamilies.of(spec).exportConfig(spec), dtype);
+    }
+
+    static ObjectNode putDtype(ObjectNode config, DType dtype) {
         return config.put("torch_dtype", torchDtypeName(dtype)).put("dtype", torchDtypeName(dtype));
     }
 

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.core.digest.CanonicalJson;
+import org.steelworks.core.family.WrapperFamily;
 
 /**
  * The prompting and sampling settings of an exported model.
@@ -78,8 +79,9 @@ public record InferenceDefaults(Chat chat, ObjectNode generationConfig) {
         generationConfig.remove(CLASSES_KEY);
         ObjectNode config = object(folder.resolve("config.json"));
         for (String key : List.of("bos_token_id", EOS_KEY, "pad_token_id")) {
-            if (!generationConfig.hasNonNull(key) && config.hasNonNull(key)) {
-                generationConfig.set(key, config.get(key));
+            JsonNode owner = config.hasNonNull(key) ? config : config.path(WrapperFamily.TEXT);
+            if (!generationConfig.hasNonNull(key) && owner.hasNonNull(key)) {
+                generationConfig.set(key, owner.get(key));
             }
         }
         return generationConfig;

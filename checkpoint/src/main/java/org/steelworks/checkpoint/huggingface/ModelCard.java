@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
@@ -17,6 +18,8 @@ import org.steelworks.core.tensor.DType;
  * @param licence the licence inherited from the starting model, or null for a model trained from scratch
  */
 public record ModelCard(String title, List<String> provenance, List<Score> scores, ModelLicence licence) {
+    private static final String WRAPPER_LOADER = "AutoModelForImageTextToText";
+
     /** An evaluation result. */
     public record Score(String task, String metric, double value) {}
 
@@ -35,7 +38,7 @@ public record ModelCard(String title, List<String> provenance, List<Score> score
     }
 
     /** The text of {@code README.md}. {@code tokenizer} is null if the export has none. */
-    String text(ModelSpec spec, DType dtype, AutoTokenizerRule tokenizer) {
+    String text(ModelSpec spec, boolean wrapped, DType dtype, AutoTokenizerRule tokenizer) {
         StringBuilder text = new StringBuilder(2048);
         text.append("---\n")
                 .append(licenceFor(spec).metadata())
@@ -46,12 +49,12 @@ public record ModelCard(String title, List<String> provenance, List<Score> score
         provenance.forEach(line -> text.append("- ").append(line).append('\n'));
         appendArchitecture(text, spec, dtype);
         appendEvaluation(text);
-        appendUsage(text, spec, tokenizer);
+        appendUsage(text, spec, wrapped ? WRAPPER_LOADER : "AutoModelForCausalLM", tokenizer);
         return text.toString();
     }
 
     /** The text of an adapter's {@code README.md}. */
-    String adapterText(ModelSpec spec, LoraSpec lora, String base) {
+    String adapterText(ModelSpec spec, LoraSpec lora, String base, boolean wrapped) {
         StringBuilder text = new StringBuilder(2048);
         text.append("---\n")
                 .append(licenceFor(spec).metadata())
@@ -65,6 +68,13 @@ public record ModelCard(String title, List<String> provenance, List<Score> score
         appendRow(text, "alpha", lora.alpha());
         appendRow(text, "targets", String.join(", ", lora.targets()));
         appendEvaluation(text);
+        if (wrapped) {
+            return text.append("\n## Use\n\n```python\nfrom peft import PeftModel\nfrom transformers import "
+                            + WRAPPER_LOADER)
+                    .append("\n\nbase = " + WRAPPER_LOADER + ".from_pretrained(\"BASE\")\n")
+                    .append("model = PeftModel.from_pretrained(base, \"PATH\")\n```\n")
+                    .toString();
+        }
         return text.append("\n## Use\n\n```python\nfrom peft import AutoPeftModelForCausalLM\n\n")
                 .append("model = AutoPeftModelForCausalLM.from_pretrained(\"PATH\")\n```\n")
                 .toString();
@@ -85,7 +95,7 @@ public record ModelCard(String title, List<String> provenance, List<Score> score
                 text,
                 "feed-forward",
                 spec.feedForward().isSwiGlu()
-                        ? "dense SwiGLU"
+                        ? (spec.blocks().has(BlockSpec.Option.GELU) ? "dense GeGLU" : "dense SwiGLU")
                         : spec.feedForward().kind().key() + " with "
                                 + spec.feedForward().mlp().key() + " experts");
         appendRow(text, "vocabulary", spec.vocabSize());
@@ -110,11 +120,11 @@ public record ModelCard(String title, List<String> provenance, List<Score> score
         }
     }
 
-    private static void appendUsage(StringBuilder text, ModelSpec spec, AutoTokenizerRule tokenizer) {
+    private static void appendUsage(StringBuilder text, ModelSpec spec, String loader, AutoTokenizerRule tokenizer) {
         String trust = ModelFamilies.of(spec).needsModellingFile() ? ", trust_remote_code=True" : "";
-        text.append("\n## Use\n\n```python\nfrom transformers import AutoModelForCausalLM")
+        text.append("\n## Use\n\n```python\nfrom transformers import " + loader)
                 .append(tokenizer == null ? "" : ", " + tokenizer.loader(spec))
-                .append("\n\nmodel = AutoModelForCausalLM.from_pretrained(\"PATH\"")
+                .append("\n\nmodel = " + loader + ".from_pretrained(\"PATH\"")
                 .append(trust)
                 .append(")\n");
         if (tokenizer != null) {

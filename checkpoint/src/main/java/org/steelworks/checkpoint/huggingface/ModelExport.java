@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.ElementType;
@@ -78,6 +79,7 @@ public final class ModelExport {
 
     private final Settings settings;
     private final InferenceDefaults usage;
+    private final Optional<ModelWrapper> wrapper;
 
     /** Creates an exporter for a model that Steelworks pretrained. */
     public ModelExport(Settings settings) {
@@ -85,6 +87,12 @@ public final class ModelExport {
     }
 
     public ModelExport(Settings settings, InferenceDefaults usage) {
+        this(settings, usage, Optional.empty());
+    }
+
+    /** @param wrapper the multimodal model in which the text model is exported */
+    public ModelExport(Settings settings, InferenceDefaults usage, Optional<ModelWrapper> wrapper) {
+        this.wrapper = wrapper;
         this.settings = settings;
         this.usage = usage;
     }
@@ -111,8 +119,10 @@ public final class ModelExport {
 
     /** Exports the weights of any {@link WeightSource}. */
     public Report export(ModelSpec spec, WeightSource weights, Path target) throws IOException {
-        return publish(
-                files(spec, weights), ParameterTable.of(spec), target, written -> compare(spec, weights, written));
+        return publish(files(spec, weights), ParameterTable.of(spec), target, written -> {
+            compare(spec, weights, written);
+            compareCopies(written);
+        });
     }
 
     /** Exports the adapter of a LoRA run as a PEFT folder, with the tokenizer and the generation settings. */
@@ -122,8 +132,9 @@ public final class ModelExport {
         ModelSpec spec = model.base().spec();
         ParameterTable table = ParameterTable.of(spec.withLora(lora));
         Path base = model.exportedBase();
+        boolean wrapped = ModelWrapper.isIn(base);
         Map<String, byte[]> smallFiles = new LinkedHashMap<>();
-        smallFiles.put(PeftConfig.FILE, json(PeftConfig.toJson(lora, base)));
+        smallFiles.put(PeftConfig.FILE, json(PeftConfig.toJson(wrapped ? inWrapper(lora, spec) : lora, base)));
         smallFiles.put(PeftConfig.BASE_FILE, json(PeftConfig.baseDigestJson(model.baseDigest())));
         smallFiles.put(
                 "generation_config.json",
@@ -133,12 +144,27 @@ public final class ModelExport {
         }
         String baseName = HubName.ofSnapshot(base).map(HubName::toString).orElse(base.toString());
         smallFiles.put(
-                "README.md", settings.card().adapterText(spec, lora, baseName).getBytes(StandardCharsets.UTF_8));
+                "README.md",
+                settings.card().adapterText(spec, lora, baseName, wrapped).getBytes(StandardCharsets.UTF_8));
         smallFiles.putAll(settings.card().licenceFor(spec).files());
-        List<ExportFile> files =
-                new ArrayList<>(List.of(PeftWeights.write(table, model.adapter(), ElementType.of(settings.dtype()))));
+        List<ExportFile> files = new ArrayList<>(List.of(PeftWeights.write(
+                table,
+                wrapped ? TensorNames.IN_WRAPPER : TensorNames.PLAIN,
+                model.adapter(),
+                ElementType.of(settings.dtype()))));
         smallFiles.forEach((name, bytes) -> files.add(ExportFile.of(name, bytes)));
         return publish(files, table, target, written -> compare(files.get(0), written));
+    }
+
+    /** Names each target in full, because the modules for images have the same short names. */
+    private static LoraSpec inWrapper(LoraSpec lora, ModelSpec spec) {
+        return new LoraSpec(
+                lora.rank(),
+                lora.alpha(),
+                LoraSpec.supportedModules(spec, 0, spec.layers()).stream()
+                        .filter(lora::adapts)
+                        .map(TensorNames.IN_WRAPPER::stored)
+                        .toList());
     }
 
     /** Verifies the written folder before it is renamed to its final name. */
@@ -181,7 +207,13 @@ public final class ModelExport {
     /** The files of the export, weights first. Weights are read from the source only when a file is read. */
     public List<ExportFile> files(ModelSpec spec, WeightSource weights) throws IOException {
         Map<String, byte[]> smallFiles = new LinkedHashMap<>();
-        smallFiles.put("config.json", json(HuggingFaceConfig.config(spec, settings.dtype())));
+        smallFiles.put(
+                "config.json",
+                json(wrapper.map(outer -> outer.config(spec, settings.dtype()))
+                        .orElseGet(() -> HuggingFaceConfig.config(spec, settings.dtype()))));
+        if (wrapper.isPresent()) {
+            smallFiles.putAll(wrapper.get().processorFiles());
+        }
         smallFiles.put(
                 "generation_config.json",
                 json(usage.generationConfigOrDefault(HuggingFaceConfig.generationConfig(spec, settings.doSample()))));
@@ -196,18 +228,23 @@ public final class ModelExport {
         String card = settings.card()
                 .text(
                         spec,
+                        wrapper.isPresent(),
                         settings.dtype(),
                         settings.tokenizer() == null ? null : TokenizerFiles.autoTokenizer(settings.tokenizer()));
         smallFiles.put("README.md", card.getBytes(StandardCharsets.UTF_8));
         smallFiles.putAll(settings.card().licenceFor(spec).files());
 
-        ParameterTable table = ParameterTable.of(spec);
-        ShardPlan plan = plan(table);
+        TensorNames names = wrapper.map(ModelWrapper::names).orElse(TensorNames.PLAIN);
+        Map<String, Parameter> parameters = new LinkedHashMap<>();
+        ParameterTable.of(spec).parameters().forEach(each -> parameters.put(names.stored(each.name()), each));
+        ShardPlan plan = plan(parameters);
         List<ExportFile> files = new ArrayList<>();
         for (int shard = 0; shard < plan.shards().size(); shard++) {
             SafetensorsHeader header = SafetensorsHeader.sorted(plan.shards().get(shard));
             files.add(new ExportFile(
-                    plan.fileName(shard), header.fileBytes(), new ShardContent(header, table::find, weights)));
+                    plan.fileName(shard),
+                    header.fileBytes(),
+                    new ShardContent(header, parameters::get, weights, copied())));
         }
         if (plan.shards().size() > 1) {
             smallFiles.put(ShardPlan.INDEX_FILE, json(index(plan)));
@@ -231,11 +268,40 @@ public final class ModelExport {
         return files.stream().map(ExportFile::name).toList();
     }
 
-    private ShardPlan plan(ParameterTable table) {
+    private Map<String, ModelWrapper.StoredTensor> copied() {
+        return wrapper.map(ModelWrapper::tensors).orElse(Map.of());
+    }
+
+    private void compareCopies(Path folder) throws IOException {
+        if (copied().isEmpty()) {
+            return;
+        }
+        ByteBuffer expected = ByteBuffer.allocate(CHUNK_ELEMENTS);
+        ByteBuffer stored = ByteBuffer.allocate(CHUNK_ELEMENTS);
+        try (ModelImport model = ModelImport.open(folder)) {
+            for (ModelWrapper.StoredTensor copy : model.otherTensors().values()) {
+                for (long offset = 0; offset < copy.spec().bytes(); offset += CHUNK_ELEMENTS) {
+                    int count = (int) Math.min(CHUNK_ELEMENTS, copy.spec().bytes() - offset);
+                    copied().get(copy.spec().name())
+                            .read(offset, expected.clear().limit(count));
+                    copy.read(offset, stored.clear().limit(count));
+                    if (!stored.flip().equals(expected.flip())) {
+                        throw new FormatException(
+                                folder + ": tensor " + copy.spec().name()
+                                        + " differs from what was written: the disk is faulty; export again");
+                    }
+                }
+            }
+        }
+    }
+
+    /** @param parameters the parameters by their names in the files */
+    private ShardPlan plan(Map<String, Parameter> parameters) {
         ElementType type = ElementType.of(settings.dtype());
-        List<SafetensorsHeader.TensorSpec> tensors = table.parameters().stream()
-                .map(parameter -> new SafetensorsHeader.TensorSpec(parameter.name(), type, parameter.shape()))
-                .toList();
+        List<SafetensorsHeader.TensorSpec> tensors = new ArrayList<>();
+        parameters.forEach(
+                (name, parameter) -> tensors.add(new SafetensorsHeader.TensorSpec(name, type, parameter.shape())));
+        copied().values().forEach(tensor -> tensors.add(tensor.spec()));
         return ShardPlan.of(tensors, settings.shardBytes());
     }
 

@@ -51,6 +51,7 @@ public final class ModelImport implements WeightSource, Closeable {
     private final ParameterTable table;
     private final List<SafetensorsReader> files = new ArrayList<>();
     private final Map<String, TensorLocation> locations = new TreeMap<>();
+    private TensorNames names = TensorNames.PLAIN;
     private final ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_BYTES).order(ByteOrder.LITTLE_ENDIAN);
 
     private ModelImport(Path folder, ModelSpec spec) {
@@ -73,6 +74,7 @@ public final class ModelImport implements WeightSource, Closeable {
         ModelImport model = new ModelImport(folder, spec);
         try {
             model.openFiles();
+            model.names = TensorNames.of(spec, model.locations.keySet());
             model.validateTensors();
             model.checkTiedHead();
             return model;
@@ -102,6 +104,32 @@ public final class ModelImport implements WeightSource, Closeable {
 
     public Path folder() {
         return folder;
+    }
+
+    /** The name that the model's files have for a parameter of the table. */
+    public String storedName(String parameter) {
+        return names.stored(parameter);
+    }
+
+    TensorNames names() {
+        return names;
+    }
+
+    /** The tensors beside the text model, by name. */
+    Map<String, ModelWrapper.StoredTensor> otherTensors() {
+        Map<String, ModelWrapper.StoredTensor> others = new TreeMap<>();
+        locations.forEach((name, at) -> {
+            if (TensorNames.isBesideTextModel(name)) {
+                others.put(
+                        name,
+                        new ModelWrapper.StoredTensor(
+                                new SafetensorsHeader.TensorSpec(
+                                        name, at.tensor().type(), at.tensor().shape()),
+                                Path.of(at.file().name()),
+                                at.file().header().dataStart() + at.tensor().begin()));
+            }
+        });
+        return others;
     }
 
     /** Reads all weights and returns their digest, computed over fp32 values in parameter-table order. */
@@ -184,7 +212,7 @@ public final class ModelImport implements WeightSource, Closeable {
     }
 
     private TensorLocation location(Parameter parameter) {
-        TensorLocation location = locations.get(parameter.name());
+        TensorLocation location = locations.get(storedName(parameter.name()));
         if (location == null || !location.tensor().shape().equals(parameter.shape())) {
             throw new FormatException(
                     folder + ": tensor " + parameter.name() + " of shape " + parameter.shape() + " is missing");
@@ -257,8 +285,10 @@ public final class ModelImport implements WeightSource, Closeable {
 
     private void validateTensors() {
         List<String> errors = new ArrayList<>();
+        Set<String> unknown = new TreeSet<>(locations.keySet());
         for (Parameter parameter : table.parameters()) {
-            TensorLocation location = locations.get(parameter.name());
+            unknown.remove(storedName(parameter.name()));
+            TensorLocation location = locations.get(storedName(parameter.name()));
             if (location == null) {
                 errors.add("missing " + parameter.name() + " of shape " + parameter.shape());
             } else if (!location.tensor().shape().equals(parameter.shape())) {
@@ -269,8 +299,8 @@ public final class ModelImport implements WeightSource, Closeable {
                         + ", but only F32, BF16 and F16 are supported");
             }
         }
-        for (String name : locations.keySet()) {
-            if (table.find(name) == null && !isIgnored(name)) {
+        for (String name : unknown) {
+            if (!isIgnored(name)) {
                 errors.add("unknown " + name);
             }
         }
@@ -288,18 +318,20 @@ public final class ModelImport implements WeightSource, Closeable {
 
     /**
      * Returns whether an extra tensor can be ignored. RoPE frequencies are recomputed from the config, and a tied LM
-     * head is checked separately.
+     * head is checked separately. The parts beside the text model have no effect on text.
      */
     private boolean isIgnored(String name) {
-        return name.endsWith(".rotary_emb.inv_freq") || (spec.tied() && name.equals(HEAD));
+        return name.endsWith(".rotary_emb.inv_freq")
+                || (spec.tied() && name.equals(storedName(HEAD)))
+                || TensorNames.isBesideTextModel(name);
     }
 
     private void checkTiedHead() throws IOException {
-        TensorLocation head = locations.get(HEAD);
+        TensorLocation head = locations.get(storedName(HEAD));
         if (!spec.tied() || head == null) {
             return;
         }
-        TensorLocation embedding = locations.get(EMBEDDING);
+        TensorLocation embedding = locations.get(storedName(EMBEDDING));
         boolean same = head.tensor().bytes() == embedding.tensor().bytes();
         ByteBuffer embeddingChunk = ByteBuffer.allocateDirect(CHUNK_BYTES);
         for (long offset = 0; same && offset < head.tensor().bytes(); offset += chunk.limit()) {

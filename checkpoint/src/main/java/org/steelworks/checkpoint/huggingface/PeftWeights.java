@@ -29,6 +29,8 @@ final class PeftWeights {
     /** The prefix of PEFT's tensor names. */
     static final String PREFIX = "base_model.model.";
 
+    private static final int CHUNK_BYTES = 1 << 20;
+
     private PeftWeights() {}
 
     static LoraAdapter read(PeftConfig config, ModelImport base) throws IOException {
@@ -42,7 +44,15 @@ final class PeftWeights {
         try (SafetensorsReader reader = SafetensorsReader.open(
                 new DirectoryStore(target.getParent()), target.getFileName().toString())) {
             Map<String, SafetensorsHeader.Entry> tensors = new TreeMap<>();
-            reader.header().entries().forEach(tensor -> tensors.put(tensor.name(), tensor));
+            for (SafetensorsHeader.Entry tensor : reader.header().entries()) {
+                String name = tensor.name().startsWith(PREFIX) ? tensor.name().substring(PREFIX.length()) : "";
+                if (TensorNames.isBesideTextModel(name)) {
+                    requireNoEffect(config, reader, tensor);
+                } else {
+                    tensors.put(
+                            name.isEmpty() ? tensor.name() : PREFIX + TensorNames.inTable(base.spec(), name), tensor);
+                }
+            }
             List<String> modules = modules(config, base.spec(), tensors);
             ParameterTable table = ParameterTable.of(base.spec().withLora(new LoraSpec(config.rank(), 1, modules)));
             validateTensors(config, base, table, tensors);
@@ -57,10 +67,29 @@ final class PeftWeights {
         }
     }
 
+    /** Training on text leaves B of the modules for images at zero. Any other value would be lost. */
+    private static void requireNoEffect(PeftConfig config, SafetensorsReader reader, SafetensorsHeader.Entry tensor)
+            throws IOException {
+        boolean same =
+                tensor.name().endsWith(LoraAdapter.A_SUFFIX) || tensor.name().endsWith(LoraAdapter.B_SUFFIX);
+        long bytes = tensor.name().endsWith(LoraAdapter.B_SUFFIX) ? tensor.bytes() : 0;
+        for (long offset = 0; same && offset < bytes; offset += CHUNK_BYTES) {
+            ByteBuffer stored = ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, bytes - offset));
+            reader.read(tensor, offset, stored);
+            same = stored.flip().equals(ByteBuffer.allocate(stored.limit()));
+        }
+        if (!same) {
+            throw new FormatException("the adapter " + config.folder() + " has the trained tensor " + tensor.name()
+                    + ", and only the text model can have an adapter: merge it with merge_and_unload() of peft, and"
+                    + " name the merged model");
+        }
+    }
+
     /** @param table the parameter table of the model with this adapter */
-    static ExportFile write(ParameterTable table, LoraAdapter adapter, ElementType type) {
+    static ExportFile write(ParameterTable table, TensorNames names, LoraAdapter adapter, ElementType type) {
         SafetensorsHeader header = SafetensorsHeader.sorted(table.parameters().stream()
-                .map(parameter -> new SafetensorsHeader.TensorSpec(PREFIX + parameter.name(), type, parameter.shape()))
+                .map(parameter -> new SafetensorsHeader.TensorSpec(
+                        PREFIX + names.stored(parameter.name()), type, parameter.shape()))
                 .toList());
         Map<String, float[]> values = new HashMap<>();
         adapter.modules().forEach((module, matrices) -> {
@@ -74,7 +103,11 @@ final class PeftWeights {
         return new ExportFile(
                 PeftConfig.WEIGHTS,
                 header.fileBytes(),
-                new ShardContent(header, name -> table.find(name.substring(PREFIX.length())), source));
+                new ShardContent(
+                        header,
+                        name -> table.find(TensorNames.inTable(table.spec(), name.substring(PREFIX.length()))),
+                        source,
+                        Map.of()));
     }
 
     /**

@@ -17,9 +17,18 @@ final class ShardContent implements ExportFile.Content {
     private final TreeMap<Long, SafetensorsHeader.Entry> tensors = new TreeMap<>();
     private final Function<String, Parameter> parameters;
     private final WeightSource weights;
+    private final Map<String, ModelWrapper.StoredTensor> copied;
 
-    /** @param parameters maps a tensor name in the file to its parameter */
-    ShardContent(SafetensorsHeader header, Function<String, Parameter> parameters, WeightSource weights) {
+    /**
+     * @param parameters maps a tensor name in the file to its parameter
+     * @param copied the tensors that are no parameters, and keep their bytes
+     */
+    ShardContent(
+            SafetensorsHeader header,
+            Function<String, Parameter> parameters,
+            WeightSource weights,
+            Map<String, ModelWrapper.StoredTensor> copied) {
+        this.copied = copied;
         this.header = header.toBytes();
         this.parameters = parameters;
         this.weights = weights;
@@ -49,6 +58,10 @@ final class ShardContent implements ExportFile.Content {
     }
 
     private void read(SafetensorsHeader.Entry tensor, long offset, ByteBuffer out) throws IOException {
+        if (copied.containsKey(tensor.name())) {
+            copied.get(tensor.name()).read(offset, out);
+            return;
+        }
         ElementType type = tensor.type();
         long first = offset / type.bytes();
         if (type == ElementType.F32) {

@@ -48,7 +48,7 @@ class AutoTokenizerRuleTest {
         AutoTokenizerRule rule = rule(GPT2, "{'tokenizer_class': 'GPT2Tokenizer'}");
         assertThat(rule.caveat(model("qwen3"))).isEmpty();
         assertThat(rule.caveat(model("llama"))).isEmpty();
-        assertThat(new ModelCard("tiny", List.of(), List.of()).text(model("qwen2"), DType.F32, rule))
+        assertThat(new ModelCard("tiny", List.of(), List.of()).text(model("qwen2"), false, DType.F32, rule))
                 .contains("tokenizer = PreTrainedTokenizerFast.from_pretrained", "as Qwen does");
     }
 

@@ -23,7 +23,11 @@ class ModelCardTest {
                 .build();
 
         String card = new ModelCard("tiny", List.of(), List.of())
-                .text(steel, DType.F32, new AutoTokenizerRule(MissingNode.getInstance(), MissingNode.getInstance()));
+                .text(
+                        steel,
+                        false,
+                        DType.F32,
+                        new AutoTokenizerRule(MissingNode.getInstance(), MissingNode.getInstance()));
 
         assertThat(card)
                 .contains("| model type | steel |", "AutoTokenizer.from_pretrained(\"PATH\", trust_remote_code=True)");

@@ -192,11 +192,13 @@ public class LoraGoldenTest {
             this.precision = precision;
             List<String> targets = new ArrayList<>();
             golden.at("/lora/targets").forEach(target -> targets.add(target.asText()));
-            LoraSpec lora = new LoraSpec(
-                    golden.at("/lora/rank").asInt(), golden.at("/lora/alpha").asDouble(), targets);
-            this.table = ParameterTable.of(
-                    ModelConfigReader.read(golden.get("config").toString(), name)
-                            .withLora(lora));
+            ModelSpec model = ModelConfigReader.read(golden.get("config").toString(), name);
+            int rank = golden.at("/lora/rank").asInt();
+            double alpha = golden.at("/lora/alpha").asDouble();
+            this.table = ParameterTable.of(model.withLora(
+                    targets.equals(List.of("all-linear"))
+                            ? LoraSpec.allLinear(model, rank, alpha)
+                            : new LoraSpec(rank, alpha, targets)));
             this.base = TinyModels.weightsSeededByName(table.base());
             this.adapter = TinyModels.weightsSeededByName(table);
             this.ids = GoldenFiles.ints(golden.get("ids"));

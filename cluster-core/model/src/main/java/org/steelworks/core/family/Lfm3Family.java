@@ -2,6 +2,7 @@ package org.steelworks.core.family;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
+import java.util.Map;
 import org.steelworks.core.family.GgufMapping.Feature;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.LayerType;
@@ -22,6 +23,11 @@ final class Lfm3Family extends BlockFamily {
 
     Lfm3Family() {
         super("lfm3", "Lfm3ForCausalLM", DEFAULTS);
+    }
+
+    @Override
+    public Map<String, String> storedModuleNames() {
+        return Map.of(".self_attn.g_proj.", ".self_attn.gate_proj.");
     }
 
     @Override

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.steelworks.core.spec.Keyed;
 import org.steelworks.core.spec.ModelSpec;
 
 /** The registry of supported model families. Looks up the family of a model spec or a {@code config.json}. */
@@ -38,12 +39,16 @@ public final class ModelFamilies {
     }
 
     /**
-     * Reads a configuration.
+     * Reads a configuration. Of a {@link WrapperFamily}, it reads the text model.
      *
      * @throws IllegalArgumentException naming the key, its value and what is supported
      */
     public static ModelSpec read(ObjectNode config) {
-        ConfigKeys keys = new ConfigKeys(config);
+        ConfigKeys outer = new ConfigKeys(config);
+        ConfigKeys keys = WrapperFamily.of(config)
+                .map(wrapper -> outer.with(WrapperFamily.TEXT, wrapper.textConfig(outer))
+                        .nested(WrapperFamily.TEXT))
+                .orElse(outer);
         ModelSpec model = of(keys).read(keys);
         ModelLimits.check(model);
         return model;
@@ -55,7 +60,8 @@ public final class ModelFamilies {
             return STEEL;
         }
         String supported = "the supported types are "
-                + ALL.stream().map(ModelFamily::modelType).collect(Collectors.joining(", "));
+                + ALL.stream().map(ModelFamily::modelType).collect(Collectors.joining(", "))
+                + ", and the wrappers " + String.join(", ", Keyed.keys(WrapperFamily.class));
         keys.require("model_type", supported + "; a Steel-LLM variant may give FFN_type instead");
         String type = keys.text("model_type", "");
         ModelFamily family = withType(type)

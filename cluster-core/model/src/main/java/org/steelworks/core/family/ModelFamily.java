@@ -3,6 +3,7 @@ package org.steelworks.core.family;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
+import java.util.Map;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 
@@ -33,6 +34,11 @@ public abstract class ModelFamily {
     /** Whether exports of models trained from scratch declare the Apache-2.0 licence. */
     public boolean exportsLicence() {
         return false;
+    }
+
+    /** The other names that transformers gives some modules in its files. Each name has a dot on both sides. */
+    public Map<String, String> storedModuleNames() {
+        return Map.of();
     }
 
     /** Whether transformers needs the export's custom model code ({@code modeling_steel.py}) to load the model. */

@@ -110,11 +110,12 @@ public record ModelSpec(
                 .toList();
     }
 
-    /** Returns a copy with the token ids of another model. */
+    /** Returns a copy with the token ids of another model, including its padding row. */
     public ModelSpec withTokenIdsOf(ModelSpec other) {
         return toBuilder()
                 .tokenIds(other.bosId, other.eosId)
                 .recordedIds(other.padId, other.otherEndIds)
+                .blocks(blocks.withPaddingRow(other.blocks.paddingRow()))
                 .build();
     }
 

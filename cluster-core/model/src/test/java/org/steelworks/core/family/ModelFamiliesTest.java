@@ -156,6 +156,10 @@ class ModelFamiliesTest {
             value = {
                 "'model_type': 'gemma2'|key model_type is \"gemma2\": Gemma 2 is not supported",
                 "'model_type': 'gpt2'|key model_type is \"gpt2\": the supported types are llama, mistral, qwen2, qwen3, steel",
+                "'model_type': 'mistral3', 'quantization_config': {}, 'text_config': {}|key quantization_config",
+                "'model_type': 'mistral3', 'text_config': {'model_type': 'mixtral'}|key text_config.model_type",
+                "'model_type': 'gemma3', 'text_config': {'is_causal': false}|key text_config.is_causal",
+                "'model_type': 'qwen3_5'|key text_config is missing",
                 "'model_type': 'gemma4_text'|Gemma 4 is not supported",
                 "'model_type': 'qwen3_5_moe'|sparse experts are not supported",
                 "'model_type': 'mamba2'|Mamba layers are not supported",

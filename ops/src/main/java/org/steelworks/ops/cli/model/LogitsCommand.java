@@ -8,6 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.ModelImport;
+import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
@@ -104,7 +107,7 @@ public final class LogitsCommand implements Callable<Integer> {
             check(folder.spec(), ids);
             FlatVectors weights = folder.weights();
             thread.call("logits", () -> {
-                compute(modelDevice.placement(), weights, ids, targets, results);
+                compute(modelDevice.placement(), folder, weights, ids, targets, results);
                 return null;
             });
         }
@@ -141,24 +144,34 @@ public final class LogitsCommand implements Callable<Integer> {
     }
 
     private void compute(
-            Placement placement, FlatVectors weights, HostTensor ids, HostTensor targets, List<HostTensor> results) {
+            Placement placement,
+            ModelFolder folder,
+            FlatVectors weights,
+            HostTensor ids,
+            HostTensor targets,
+            List<HostTensor> results) {
         try (KernelLibrary library = KernelLibrary.open(placement);
                 ModelProbe probe = new ModelProbe(library, weights)) {
             results.add(probe.logits(ids, () -> false));
             if (grads) {
                 ModelProbe.Gradients gradients = probe.gradients(ids, targets, ignoreIndex, () -> false);
                 results.add(scalar("loss", gradients.loss()));
-                results.addAll(gradientTensors(gradients.gradients()));
+                results.addAll(gradientTensors(folder, gradients.gradients()));
             } else if (targets != null) {
                 results.add(scalar("loss", probe.loss(ids, targets, ignoreIndex, () -> false)));
             }
         }
     }
 
-    static List<HostTensor> gradientTensors(Map<String, HostTensor> gradients) {
+    /** Names the gradients as the model's files name the parameters. */
+    static List<HostTensor> gradientTensors(ModelFolder folder, Map<String, HostTensor> gradients) {
+        WeightSource source = folder.source() instanceof AdaptedModel adapted ? adapted.base() : folder.source();
         return gradients.entrySet().stream()
                 .map(entry -> new HostTensor(
-                        "grad." + entry.getKey(),
+                        "grad."
+                                + (source instanceof ModelImport files
+                                        ? files.storedName(entry.getKey())
+                                        : entry.getKey()),
                         entry.getValue().dtype(),
                         entry.getValue().shape(),
                         entry.getValue().bytes()))

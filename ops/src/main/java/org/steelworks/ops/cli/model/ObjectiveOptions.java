@@ -100,7 +100,7 @@ final class ObjectiveOptions {
                     ModelProbe.Update update = probe.update(rows, objective, referenceProbe, grads, () -> false);
                     results.add(LogitsCommand.scalar("loss", update.loss()));
                     results.add(update.logProbs());
-                    results.addAll(LogitsCommand.gradientTensors(update.gradients()));
+                    results.addAll(LogitsCommand.gradientTensors(folder, update.gradients()));
                 }
                 return null;
             });

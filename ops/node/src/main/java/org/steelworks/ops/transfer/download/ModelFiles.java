@@ -16,10 +16,13 @@ import org.steelworks.checkpoint.huggingface.ExportFile;
 import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
+import org.steelworks.checkpoint.huggingface.ModelWrapper;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.family.WrapperFamily;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.inference.TrainedChatFormat;
@@ -28,6 +31,7 @@ import org.steelworks.ops.run.export.ExportDetails;
 import org.steelworks.ops.run.files.AuditFile;
 import org.steelworks.ops.run.files.RunLicence;
 import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.run.files.RunWrapper;
 import org.steelworks.ops.run.trust.ModelTrust;
 import org.steelworks.ops.run.trust.TrustText;
 
@@ -108,7 +112,12 @@ record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolea
                 throw new DamagedCheckpoints.Damage(identity, e);
             }
         };
-        for (ExportFile file : new ModelExport(settings, usage).files(model.specFor(tokenizer), weights)) {
+        if (WrapperFamily.canHold(model.spec())) {
+            run.files(run.resolve(RunInputCopies.INITIAL_MODEL_FOLDER), 1);
+        }
+        Optional<ModelWrapper> wrapper = RunWrapper.find(
+                model.source(), model.spec(), run.root(), note -> contents.note(archiveDir + ": " + note));
+        for (ExportFile file : new ModelExport(settings, usage, wrapper).files(model.specFor(tokenizer), weights)) {
             contents.add(archiveDir, file, file.name().endsWith(".safetensors") ? identity : digest(file));
         }
     }

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
+import org.steelworks.checkpoint.huggingface.ModelWrapper;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubException.Kind;
@@ -157,12 +158,13 @@ public final class Hub implements HubModels {
         HubName name = commit.name();
         Set<String> listed = commit.fileNames();
         List<String> nonWeightFiles = RepositoryFiles.nonWeightFiles(part, allFiles);
-        Stream<String> licences = nonWeightFiles.contains(ModelLicence.FILE)
-                ? listed.stream().filter(ModelLicence::isLicenceFile)
+        Stream<String> extras = nonWeightFiles.contains(ModelLicence.FILE)
+                ? listed.stream()
+                        .filter(file -> ModelLicence.isLicenceFile(file) || ModelWrapper.PROCESSOR_FILES.contains(file))
                 : Stream.empty();
         download(
                 commit,
-                Stream.concat(nonWeightFiles.stream().filter(listed::contains), licences)
+                Stream.concat(nonWeightFiles.stream().filter(listed::contains), extras)
                         .distinct()
                         .toList());
         for (String file : nonWeightFiles) {

@@ -24,6 +24,7 @@ import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.run.files.RunWrapper;
 import org.steelworks.ops.run.trust.ModelTrust;
 import org.steelworks.ops.run.trust.TrustText;
 
@@ -60,7 +61,10 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Listener
                     ExportDetails.card(title, licence(model), trust(model), model, checkpoint, scoreFolders(scores));
             ModelExport.Settings settings =
                     new ModelExport.Settings(dtype, ModelExport.DEFAULT_SHARD_BYTES, tokenizerDir, card);
-            ModelExport export = new ModelExport(settings, usage(model, tokenizerDir));
+            ModelExport export = new ModelExport(
+                    settings,
+                    usage(model, tokenizerDir),
+                    RunWrapper.find(model.source(), model.spec(), RunFolder.of(checkpoint), log));
             ModelExport.Report report = adapter
                     ? export.exportAdapter(adapterOf(model), target)
                     : export.export(model.specFor(tokenizerDir), counted(model, 2), target);

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.format.Manifest;
@@ -14,6 +15,7 @@ import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
+import org.steelworks.checkpoint.huggingface.ModelWrapper;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.StepName;
@@ -28,7 +30,9 @@ import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.InitialModelCopy;
+import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunLicence;
+import org.steelworks.ops.run.files.RunWrapper;
 import org.steelworks.ops.run.files.StartingModel;
 import org.steelworks.ops.run.files.UploadId;
 
@@ -188,8 +192,12 @@ public final class InitialWeights {
         if (unconverted || !isCopied(init.toString(), runDir)) {
             discard(init, copy);
             new InitialModelOrigin(init.toString(), "", "").write(Disk.createFolders(runDir));
-            try (ModelFolder folder =
-                    ModelFolder.open(StepName.of(init).isPresent() ? runDir.resolve(STEP_FOLDER) : init)) {
+            Path source = StepName.of(init).isPresent() ? runDir.resolve(STEP_FOLDER) : init;
+            try (ModelFolder folder = ModelFolder.open(source)) {
+                Optional<ModelWrapper> wrapper = RunWrapper.find(
+                        folder.source(), folder.spec(), RunFolder.of(source), note -> LoggerFactory.getLogger(
+                                        InitialWeights.class)
+                                .warn("{}: {}", init, note));
                 ModelCard card = new ModelCard(
                         FOLDER,
                         List.of(folder.provenance()),
@@ -197,7 +205,8 @@ public final class InitialWeights {
                         RunLicence.savedCopy(runDir).orElse(ModelLicence.NONE));
                 new ModelExport(
                                 new ModelExport.Settings(DType.F32, ModelExport.DEFAULT_SHARD_BYTES, tokenizer, card),
-                                usage)
+                                usage,
+                                wrapper)
                         .export(folder.spec(), folder.source(), copy);
             }
             InitialModelCopy.deduplicateWithHardLinks(runDir);

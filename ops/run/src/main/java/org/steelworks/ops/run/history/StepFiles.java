@@ -10,6 +10,7 @@ import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.ModelWrapper;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.checkpoint.ledger.StepPrefix;
 import org.steelworks.core.generation.Fingerprint;
@@ -70,6 +71,9 @@ public final class StepFiles {
         if (run.spec().model().spec().hasLora()) {
             run.fetchInitialWeights(listener::note);
             linkStart(run, folder);
+        } else if (run.spec().model().init() != null
+                && ModelWrapper.isIn(Path.of(run.spec().model().init()))) {
+            linkStart(run, folder);
         }
         Files.copy(run.dir().resolve(RunFolder.RECIPE), folder.resolve(RunFolder.RECIPE));
         prefix(run, StepLedgerFile.FILE, step).copyTo(folder);
@@ -79,7 +83,7 @@ public final class StepFiles {
         }
     }
 
-    /** Links the base model into the folder, because an adapter checkpoint looks in its enclosing run first. */
+    /** Links the base model into the folder, because an adapter checkpoint and the export of a wrapper look there. */
     private static void linkStart(RecordedRun run, Path folder) throws IOException {
         Files.createSymbolicLink(
                 folder.resolve(AdaptedModel.INITIAL_MODEL_FOLDER),

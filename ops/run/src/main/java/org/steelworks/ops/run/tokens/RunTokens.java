@@ -83,7 +83,15 @@ public sealed interface RunTokens {
                     .ifPresent(caveat -> warnings.add(
                             new Warning("model.config", "for the export, " + caveat, "The model card will say so")));
         }
-        return new FromShards(withModel(decided, tokens.applyTo(model)), tokens, warnings);
+        ModelSpec withTokens = tokens.applyTo(model);
+        if (withTokens.blocks().paddingRow() != model.blocks().paddingRow()) {
+            warnings.add(new Warning(
+                    "model.config",
+                    "its pad_token_id " + model.blocks().paddingRow() + " is not only padding in the shards, so the"
+                            + " run trains that token's embedding instead of keeping it fixed",
+                    "Set pad_token_id to null in the configuration to remove this warning"));
+        }
+        return new FromShards(withModel(decided, withTokens), tokens, warnings);
     }
 
     /** Makes the decisions that do not need the shards. For a run that has started, that is all of them. */

@@ -34,9 +34,15 @@ public record TokenDescription(
         int padId,
         int ignoreIndex,
         @JsonIgnore Map<Integer, String> texts) {
-    /** Returns the model with these ids. Checkpoints store them, and generation and exports read them there. */
+    /**
+     * Returns the model with these ids. Checkpoints store them, and generation and exports read them there. The
+     * embedding keeps its padding row only if that token does nothing but pad, because the row never learns.
+     */
     ModelSpec applyTo(ModelSpec model) {
+        int row = model.blocks().paddingRow();
+        boolean onlyPads = row == padId && row != eosId && row != bosId;
         return model.toBuilder()
+                .blocks(model.blocks().withPaddingRow(onlyPads ? row : -1))
                 .tokenIds(bosId, eosId)
                 .recordedIds(padId, otherEndIds)
                 .build();

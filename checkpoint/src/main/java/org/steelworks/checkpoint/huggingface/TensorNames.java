@@ -1,0 +1,74 @@
+package org.steelworks.checkpoint.huggingface;
+
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.steelworks.core.family.ModelFamilies;
+import org.steelworks.core.spec.ModelSpec;
+
+/**
+ * Maps the names of a parameter table to those in a model's files.
+ *
+ * @param prefix what the files have in place of {@code model.}
+ * @param modules other names that the files have for modules, with a dot on each side
+ */
+record TensorNames(String prefix, Map<String, String> modules) {
+    private static final String MODEL = "model.";
+    private static final String EMBEDDING = "embed_tokens.weight";
+    private static final String LANGUAGE_MODEL = "language_model.";
+
+    /** The places of a wrapper's text model, in the versions of transformers. */
+    private static final Pattern WRAPPED = Pattern.compile("^(model\\.)?(language_model\\.)+(model\\.)?");
+
+    static final TensorNames PLAIN = new TensorNames(MODEL, Map.of());
+
+    /** The names of the modules in a loaded wrapper, which PEFT uses. */
+    static final TensorNames IN_WRAPPER = new TensorNames(MODEL + LANGUAGE_MODEL, Map.of());
+
+    /** Finds the layout of files with these tensors. */
+    static TensorNames of(ModelSpec spec, Set<String> stored) {
+        String prefix = stored.stream()
+                .filter(name -> name.endsWith(EMBEDDING))
+                .map(name -> name.substring(0, name.length() - EMBEDDING.length()))
+                .filter(start -> WRAPPED.matcher(start).matches())
+                .findFirst()
+                .orElse(MODEL);
+        return new TensorNames(
+                prefix,
+                ModelFamilies.of(spec).storedModuleNames().entrySet().stream()
+                        .filter(module -> stored.stream().anyMatch(name -> name.contains(module.getValue())))
+                        .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue)));
+    }
+
+    /** Returns the table's name for a name inside a decoder layer, in any layout. */
+    static String inTable(ModelSpec spec, String stored) {
+        String name = WRAPPED.matcher(stored).replaceFirst(MODEL);
+        for (Map.Entry<String, String> module :
+                ModelFamilies.of(spec).storedModuleNames().entrySet()) {
+            name = name.replace(module.getValue(), module.getKey());
+        }
+        return name;
+    }
+
+    /** The name in the files of a parameter or module of the table. */
+    String stored(String tableName) {
+        if (!tableName.startsWith(MODEL)) {
+            return prefix.startsWith(LANGUAGE_MODEL) ? LANGUAGE_MODEL + tableName : tableName;
+        }
+        String name = prefix + tableName.substring(MODEL.length());
+        for (Map.Entry<String, String> module : modules.entrySet()) {
+            name = name.replace(module.getKey(), module.getValue());
+        }
+        return name;
+    }
+
+    /** Whether a tensor belongs to a part beside the text model: images, or the prediction of further tokens. */
+    static boolean isBesideTextModel(String stored) {
+        String name = stored.startsWith(MODEL) ? stored.substring(MODEL.length()) : stored;
+        return name.startsWith("mtp.")
+                || name.startsWith("visual.")
+                || name.startsWith("vision_tower.")
+                || name.startsWith("multi_modal_projector.");
+    }
+}

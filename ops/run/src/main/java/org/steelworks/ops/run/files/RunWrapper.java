@@ -1,0 +1,69 @@
+package org.steelworks.ops.run.files;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.ModelImport;
+import org.steelworks.checkpoint.huggingface.ModelWrapper;
+import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.core.family.WrapperFamily;
+import org.steelworks.core.hub.HubCache;
+import org.steelworks.core.hub.HubName;
+import org.steelworks.core.recipe.RunInputCopies;
+import org.steelworks.core.spec.ModelSpec;
+
+/**
+ * Finds the multimodal wrapper that a model's training started from. A run has it in its copy of the starting model,
+ * or in the hub's cache. Blocks on disk I/O.
+ */
+public final class RunWrapper {
+    static final String NOT_FOUND = "only the text model is exported, because the starting model was not found."
+            + " If it has parts for images, restore it and export the run again";
+
+    private RunWrapper() {}
+
+    /**
+     * @param weights the model's opened weights
+     * @param run the folder of the run that they may belong to
+     * @param notes receives a warning if the starting model is gone
+     * @return empty if the model has no wrapper, or if that is unknown
+     */
+    public static Optional<ModelWrapper> find(WeightSource weights, ModelSpec spec, Path run, Consumer<String> notes)
+            throws IOException {
+        if (!WrapperFamily.canHold(spec)) {
+            return Optional.empty();
+        }
+        if (weights instanceof ModelImport model) {
+            return ModelWrapper.of(model);
+        }
+        if (weights instanceof AdaptedModel adapted) {
+            return ModelWrapper.of(adapted.base());
+        }
+        Optional<Path> start = RunInputCopies.initialWeights(run);
+        String recorded = start.isPresent() ? "" : FolderRecipe.recorded(run);
+        if (!recorded.isEmpty()) {
+            JsonNode recipe = new YAMLMapper().readTree(recorded);
+            String init = recipe.at("/model/init").asText("");
+            if (init.isEmpty()) {
+                return Optional.empty();
+            }
+            start = HubName.parseUnlessLocal(init, run).flatMap(HubCache.ofProcess()::snapshot);
+        }
+        Optional<Path> described = start.filter(folder -> Files.isRegularFile(folder.resolve("config.json")));
+        if (described.isPresent() && !ModelWrapper.isIn(described.get())) {
+            return Optional.empty();
+        }
+        if (described.filter(RunInputCopies::hasWeights).isEmpty()) {
+            notes.accept(NOT_FOUND);
+            return Optional.empty();
+        }
+        try (ModelImport model = ModelImport.open(described.get(), spec)) {
+            return ModelWrapper.of(model);
+        }
+    }
+}
