@@ -101,6 +101,27 @@ EXPORT cublasStatus_t cublasSgemv_v2(cublasHandle_t, cublasOperation_t op, int m
                      {y, CUDA_R_32F, 1, plain ? m : n, step_y}});
 }
 
+// A triangular solve overwrites the m x n matrix b. It has half the multiplications of a product.
+EXPORT cublasStatus_t cublasStrsm_v2(cublasHandle_t, cublasSideMode_t side, cublasFillMode_t, cublasOperation_t,
+                                     cublasDiagType_t, int m, int n, const float*, const float* a, int lda, float* b,
+                                     int ldb) {
+    int order = side == CUBLAS_SIDE_LEFT ? m : n;
+    return multiply(0.5 * order * m * n, 1, {{a, CUDA_R_32F, order, order, lda}, {b, CUDA_R_32F, m, n, ldb}});
+}
+
+// The matrices' addresses are in two arrays on the device, which have no values here. Only the arrays are checked.
+EXPORT cublasStatus_t cublasStrsmBatched(cublasHandle_t, cublasSideMode_t side, cublasFillMode_t, cublasOperation_t,
+                                         cublasDiagType_t, int m, int n, const float*, const float* const a[], int lda,
+                                         float* const b[], int ldb, int batches) {
+    int order = side == CUBLAS_SIDE_LEFT ? m : n;
+    if (lda < std::max(1, order) || ldb < std::max(1, m)) {
+        return CUBLAS_STATUS_INVALID_VALUE;
+    }
+    constexpr long WORDS = 2;  // an address takes as much memory as two floats
+    return multiply(0.5 * order * m * n, batches,
+                    {{a, CUDA_R_32F, WORDS, 1, WORDS, WORDS}, {b, CUDA_R_32F, WORDS, 1, WORDS, WORDS}});
+}
+
 EXPORT cublasStatus_t cublasCreate_v2(cublasHandle_t* handle) { return create(handle); }
 EXPORT cublasStatus_t cublasDestroy_v2(cublasHandle_t) { return OK; }
 EXPORT cublasStatus_t cublasSetStream_v2(cublasHandle_t, cudaStream_t) { return OK; }

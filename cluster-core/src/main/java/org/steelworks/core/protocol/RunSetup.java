@@ -94,8 +94,11 @@ public record RunSetup(
         return with(choosesKernels() ? train.withKernels(kernels) : train, arithmetic);
     }
 
+    /** The general block has only stock kernels. */
     private boolean choosesKernels() {
-        return train.device() == TrainSpec.Device.CUDA && arithmetic.choosesKernels();
+        return train.device() == TrainSpec.Device.CUDA
+                && arithmetic.choosesKernels()
+                && !model.needsGeneralBlock(sequenceLength);
     }
 
     public RunSetup withArithmetic(Arithmetic newArithmetic) {

@@ -1,5 +1,7 @@
 package org.steelworks.gpu.plan;
 
+import java.util.Arrays;
+import java.util.stream.IntStream;
 import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
@@ -8,7 +10,8 @@ import org.steelworks.core.spec.TrainSpec;
 
 /**
  * Estimates the peak activation memory of one micro-batch, derived from the kernel sources. The peak is the saved
- * activations of all layers plus the larger of the head's and one layer's temporaries. Pure.
+ * activations of all layers plus the larger of the head's and one layer's temporaries. {@link BlockActivations} has the
+ * layers of the general block. Pure.
  *
  * <p>In the formulas, d is the hidden size, w is the number of experts times the MLP's inner size, and q is the total
  * number of slots.
@@ -49,10 +52,18 @@ final class ActivationPlan {
     /** The peak in bytes. */
     long peakBytes() {
         long checkpointedInputBytes = tokens * d * FP32 * train.recomputeLayers();
-        long savedBytes = savedBytesPerLayer() * (spec.layers() - train.recomputeLayers());
-        long recomputedLayerBytes = savedBytesPerLayer();
+        boolean general = spec.needsGeneralBlock(shape.length());
+        BlockActivations blocks = new BlockActivations(spec, matmulBytes);
+        long[] layerBytes = IntStream.range(0, spec.layers())
+                .mapToLong(layer -> general ? tokens * blocks.savedBytesPerToken(layer) : savedBytesPerLayer())
+                .toArray();
+        long savedBytes =
+                Arrays.stream(layerBytes).skip(train.recomputeLayers()).sum();
+        long recomputedLayerBytes = Arrays.stream(layerBytes).max().orElseThrow();
+        long backwardBytes =
+                general ? blocks.backwardBytes(shape) + fp32CopyBytes(blocks.maxBlockWeights()) : layerBackwardBytes();
         long lastLayerPeakBytes =
-                checkpointedInputBytes + (savedBytes > 0 ? savedBytes : recomputedLayerBytes) + layerBackwardBytes();
+                checkpointedInputBytes + (savedBytes > 0 ? savedBytes : recomputedLayerBytes) + backwardBytes;
         return Math.max(checkpointedInputBytes + savedBytes + lmHeadBytes(), lastLayerPeakBytes);
     }
 

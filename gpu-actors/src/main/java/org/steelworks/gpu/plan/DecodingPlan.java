@@ -1,6 +1,8 @@
 package org.steelworks.gpu.plan;
 
+import java.util.Collections;
 import java.util.stream.IntStream;
+import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
@@ -52,6 +54,21 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
                 .filter(layer -> !usesGeneralBlock() || model.layerType(layer) == LayerType.FULL_ATTENTION)
                 .count();
         return fullLayers * length * keyValueBytes() + snapshotBytes(length);
+    }
+
+    /** The length of the longest sequence whose cache has at most this size. It is at most {@link #positions}. */
+    public int longestSequence(long bytes) {
+        int low = 0;
+        int high = positions;
+        while (low < high) {
+            int middle = high - (high - low) / 2;
+            if (cacheBytes(middle) <= bytes) {
+                low = middle;
+            } else {
+                high = middle - 1;
+            }
+        }
+        return low;
     }
 
     /** The size of the states of the layers that forget, after a sequence of this length. */
@@ -106,11 +123,21 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
                 Math.max(batchSize, chunk), Math.max(batchSize, Math.min(SCORED_ROWS, contextLength)), contextLength);
         if (!usesKvPool()) {
             // Per-sequence caches of different sizes fragment libtorch's allocator.
-            return pass + kvCacheBytes / 4;
+            return pass + kvCacheBytes / 4 + replacedStateBytes(kvCacheBytes);
         }
         long spare = Math.min(kvCacheBytes, MAX_SPARE_BYTES);
         // The pool is reallocated one layer at a time, so one layer's cache briefly exists twice.
         return pass + spare + (kvCacheBytes + spare) / model.layers();
+    }
+
+    /**
+     * An upper estimate of the states that exist twice. The general block builds a layer's new states for all sequences
+     * before it frees the old ones, and the layers of one type may have nearly all of the caches.
+     */
+    long replacedStateBytes(long kvCacheBytes) {
+        return usesGeneralBlock()
+                ? kvCacheBytes / Collections.min(LayerSamples.counts(model).values())
+                : 0;
     }
 
     /**
@@ -122,9 +149,14 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
         long qkvWidth = queryWidth + 2L * model.attention().kvWidth();
         long mlpWidth =
                 (long) model.feedForward().experts() * model.feedForward().innerSize();
-        long layer = tokens * (6L * model.hiddenSize() + 3 * qkvWidth + 4 * mlpWidth) * Float.BYTES;
+        long layer = usesGeneralBlock()
+                ? tokens * new BlockActivations(model, Float.BYTES).forwardBytesPerToken()
+                : tokens * (6L * model.hiddenSize() + 3 * qkvWidth + 4 * mlpWidth) * Float.BYTES;
+        long keys = usesGeneralBlock() && !model.hasLayer(LayerType.FULL_ATTENTION)
+                ? Math.min(contextLength, model.attention().window() + tokens)
+                : contextLength;
         // Without the pool, attention repeats keys and values for each query head and copies the mask.
-        long attention = usesKvPool() ? 0 : contextLength * (2 * queryWidth + 3 * tokens) * Float.BYTES;
+        long attention = usesKvPool() ? 0 : keys * (2 * queryWidth + 3 * tokens) * Float.BYTES;
         long logits = 2 * logitRows * model.vocabSize() * Float.BYTES;
         long tiedHeadBytes =
                 isMixedPrecision() && model.tied() ? (long) model.vocabSize() * model.hiddenSize() * Short.BYTES : 0;

@@ -28,7 +28,7 @@ public final class InferenceFit {
 
     /** The estimated peak memory with {@code cacheBytes} bytes of KV caches. */
     public long peakBytes(long cacheBytes) {
-        int context = (int) Math.min(decoding.model().maxPositions(), cacheBytes / decoding.cacheBytes(1));
+        int context = decoding.longestSequence(cacheBytes);
         return weights + cacheBytes + decoding.workingBytes(batchSize, context, cacheBytes);
     }
 
@@ -67,7 +67,7 @@ public final class InferenceFit {
         if (weights + decoding.cacheBytes(positions) <= gpu.freeBytes()) {
             return Optional.empty();
         }
-        long maxTokens = cacheBudget(gpu.usableBytes()) / decoding.cacheBytes(1);
+        long maxTokens = decoding.longestSequence(cacheBudget(gpu.usableBytes()));
         String suggestion = remedy(gpu, positions);
         if (suggestion == null && maxTokens > 0) {
             suggestion = "limit the prompt and the new tokens to " + maxTokens + " tokens together";

@@ -71,6 +71,6 @@ public record PassShape(
 
     /** Bytes of the KV caches and logits of the answers that are generated together. */
     long rolloutBytes(ModelSpec model, TrainSpec train) {
-        return RolloutRule.bytes(model, train, rolloutBatchSize, length);
+        return RolloutRule.bytes(model, train, rolloutBatchSize / rows, rolloutBatchSize, length);
     }
 }

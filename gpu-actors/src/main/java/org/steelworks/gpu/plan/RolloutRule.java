@@ -21,29 +21,33 @@ public final class RolloutRule {
 
     /** @param prompts the number of prompts in a micro-batch */
     public static int groupsPerBatch(ModelSpec model, TrainSpec train, ObjectiveSpec.Grpo grpo, int prompts) {
-        int hostCachePositions = train.device() == TrainSpec.Device.CUDA ? 0 : grpo.promptTokens() + grpo.newTokens();
-        long bytesPerGroup = grpo.completions() * bytesPerCompletion(plan(model, train), hostCachePositions);
+        int positions = grpo.promptTokens() + grpo.newTokens();
+        long hostCacheBytes = train.device() == TrainSpec.Device.CUDA
+                ? 0
+                : plan(model, train, positions).cacheBytes(positions);
+        long bytesPerGroup = grpo.completions() * (hostCacheBytes + logitBytes(model));
         return (int) Math.max(1, Math.min(prompts, BATCH_BYTES / bytesPerGroup));
     }
 
     /**
      * The device memory needed to generate {@code completions} sequences of {@code positions} tokens each, including the
-     * prompt.
+     * prompt. Each of the {@code prompts} also has a snapshot of the layers that forget.
      */
-    static long bytes(ModelSpec model, TrainSpec train, long completions, int positions) {
-        DecodingPlan plan = plan(model, train);
+    static long bytes(ModelSpec model, TrainSpec train, long prompts, long completions, int positions) {
+        DecodingPlan plan = plan(model, train, positions);
+        long caches = completions * plan.cacheBytes(positions) + prompts * plan.snapshotBytes(positions);
         return train.device() == TrainSpec.Device.CUDA && completions > 0
-                ? plan.cacheBytes(completions * positions)
+                ? caches
+                        + plan.replacedStateBytes(caches)
                         + plan.passBytes(Math.max(completions, positions), completions, positions)
-                : completions * bytesPerCompletion(plan, positions);
+                : caches + completions * logitBytes(model);
     }
 
-    /** The KV cache and the logits of one answer. */
-    private static long bytesPerCompletion(DecodingPlan plan, int positions) {
-        return plan.cacheBytes(positions) + (long) plan.model().vocabSize() * Float.BYTES;
+    private static long logitBytes(ModelSpec model) {
+        return (long) model.vocabSize() * Float.BYTES;
     }
 
-    private static DecodingPlan plan(ModelSpec model, TrainSpec train) {
-        return new DecodingPlan(model, train.device(), train.precision());
+    private static DecodingPlan plan(ModelSpec model, TrainSpec train, int positions) {
+        return new DecodingPlan(model, train.device(), train.precision(), positions);
     }
 }

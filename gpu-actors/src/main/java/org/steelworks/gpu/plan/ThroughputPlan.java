@@ -2,6 +2,7 @@ package org.steelworks.gpu.plan;
 
 import java.util.function.Supplier;
 import org.steelworks.core.model.FlopCount;
+import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
@@ -70,7 +71,8 @@ public record ThroughputPlan(
     }
 
     /**
-     * The measured step times in seconds.
+     * The measured step times in seconds, of models whose layers have the {@linkplain LayerSamples#commonestType
+     * commonest type}.
      *
      * @param baseline the baseline: one layer, the small vocabulary and one leaf
      * @param twoLayers the baseline with two layers
@@ -79,6 +81,12 @@ public record ThroughputPlan(
      */
     public record Times(double baseline, double twoLayers, double largeVocab, double twoLeaves) {
         private static final double STABLE_RATIO = 0.8;
+
+        /** Accounts for other layer types, which make the mean layer take so much longer in a leaf. */
+        public Times withSlowerLayers(double seconds) {
+            return new Times(
+                    baseline + seconds, twoLayers + 2 * seconds, largeVocab + seconds, twoLeaves + 2 * seconds);
+        }
 
         /** Keeps the minimum of each time, until a repeat improves none of them much. */
         public Times fastestOfRepeats(Supplier<Times> measurement, int maxRepeats) {
@@ -163,13 +171,12 @@ public record ThroughputPlan(
         int bytes = DType.BF16.bytes() + train.reduceDtype().dtype().bytes();
         double copySecondsPerParameter =
                 train.device() == TrainSpec.Device.CUDA ? (1 - updateFraction) * bytes / PCIE_BYTES_PER_SECOND : 0;
-        double updateSeconds = (secondsPerParameter * updateFraction + copySecondsPerParameter)
-                        * parameters(model, model.layers(), model.vocabSize())
+        double updateSeconds = (secondsPerParameter * updateFraction + copySecondsPerParameter) * parameters(model)
                 + secondsPerParameter * iterationWork(model, train) * replicas / workers;
         double savedSeconds = OverlapRule.savedSeconds(
                 ParameterTable.of(model),
                 train,
-                secondsPerParameter * replicas / (2.0 * workers) * parameters(model, model.layers(), model.vocabSize()),
+                secondsPerParameter * replicas / (2.0 * workers) * parameters(model),
                 forwardBackwardSeconds * FORWARD_FRACTION);
         double step = (leaves * train.accumulate() * microBatchSeconds + updateSeconds - savedSeconds) / coreFraction;
 
@@ -228,15 +235,19 @@ public record ThroughputPlan(
         return 1 + train.steps() / interval + (train.steps() % interval == 0 ? 0 : 1);
     }
 
-    /** A layer's FLOPs per token, up to a factor that does not depend on the length. */
+    /** The mean layer's FLOPs per token, up to a factor that does not depend on the length. */
     private static double flops(ModelSpec model, int length) {
-        double withLayer = FlopCount.ofSequence(model.withSize(2, 1), length);
-        return (withLayer - FlopCount.ofSequence(model.withSize(1, 1), length)) / length;
+        return LayerSamples.mean(
+                        model,
+                        type -> FlopCount.ofSequence(LayerSamples.ofType(model, type, 2, 1), length)
+                                - FlopCount.ofSequence(LayerSamples.ofType(model, type, 1, 1), length))
+                / length;
     }
 
-    /** The cost of an update, as the number of parameters that AdamW updates in the same time. */
+    /** The cost of a measured model's update, as the number of parameters that AdamW updates in the same time. */
     private static double updateWork(ModelSpec model, TrainSpec train, int layers, int vocab) {
-        return parameters(model, layers, vocab) + iterationWork(model.withSize(layers, vocab), train);
+        ModelSpec measured = LayerSamples.ofType(model, LayerSamples.commonestType(model), layers, vocab);
+        return ParameterTable.of(measured).elements() + iterationWork(measured, train);
     }
 
     private static double iterationWork(ModelSpec model, TrainSpec train) {
@@ -244,7 +255,8 @@ public record ThroughputPlan(
                 / (train.device() == TrainSpec.Device.CUDA ? GPU_FLOPS_PER_UPDATE : CPU_FLOPS_PER_UPDATE);
     }
 
-    private static double parameters(ModelSpec model, int layers, int vocab) {
-        return ParameterTable.of(model.withSize(layers, vocab)).elements();
+    private static double parameters(ModelSpec model) {
+        return ParameterTable.of(model.withSize(model.layers(), model.vocabSize()))
+                .elements();
     }
 }

@@ -14,6 +14,7 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.FlatVector;
+import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.model.VectorKind;
 import org.steelworks.core.protocol.RunSetup;
@@ -36,10 +37,10 @@ import org.steelworks.gpu.plan.PassShape;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
- * One micro-batch with a run's real shapes, on one layer of its model. A GPU chooses its matrix products, softmax and
+ * One micro-batch with a run's real shapes, on one layer of each type. A GPU chooses its matrix products, softmax and
  * sorting by shape, so the small {@link SelfTestCase} launches other kernels than a run. Device thread only.
  *
- * @param table the model of one layer
+ * @param table the model with those layers
  */
 public record RealMicroBatch(
         ParameterTable table, TrainSpec.Precision precision, Arithmetic arithmetic, int rows, int length) {
@@ -59,14 +60,14 @@ public record RealMicroBatch(
      */
     record Result(Digest128 digest, Map<String, float[]> samples) {}
 
-    /** The sections of a model with one layer, in the order of their numbers. */
+    /** The kinds of sections. */
     private enum Section {
         EMBEDDING,
         LAYER,
         HEAD;
 
-        static Section of(FlatVector vector) {
-            return values()[vector.section()];
+        static Section of(int section, ModelSpec model) {
+            return section == 0 ? EMBEDDING : section <= model.layers() ? LAYER : HEAD;
         }
     }
 
@@ -81,11 +82,8 @@ public record RealMicroBatch(
 
     public static RealMicroBatch of(
             ModelSpec model, TrainSpec.Precision precision, Arithmetic arithmetic, int rows, int length) {
-        ModelSpec layer = model.toBuilder()
-                .layers(1)
-                .lora(model.hasLora() ? model.lora().inEveryLayer() : null)
-                .build();
-        return new RealMicroBatch(ParameterTable.of(layer), precision, arithmetic, rows, length);
+        return new RealMicroBatch(
+                ParameterTable.of(LayerSamples.oneOfEachType(model)), precision, arithmetic, rows, length);
     }
 
     /** Computes the micro-batch with seeded weights and tokens, and returns its GPU memory to the driver. */
@@ -105,7 +103,8 @@ public record RealMicroBatch(
                     adapter == null ? base : adapter,
                     CausalLmLoss.plain(MicroBatch.NO_IGNORE_INDEX),
                     new GradientTarget(gradient, false, 1),
-                    0,
+                    // A run may have memory for the activations of only one layer.
+                    table.spec().layers() - 1,
                     SectionListener.NONE,
                     () -> false);
             return summarize((float) loss.value(), gradient);
@@ -131,7 +130,7 @@ public record RealMicroBatch(
 
     /** Returns the standard deviation of a vector's weights. An adapter's vectors are fp32, but hold matrices. */
     private double deviation(ParameterTable model, FlatVector vector) {
-        Section section = Section.of(vector);
+        Section section = Section.of(vector.section(), model.spec());
         boolean holdsNorms = vector.kind() == VectorKind.FP32
                 && section != Section.EMBEDDING
                 && !model.spec().hasLora();
@@ -165,15 +164,13 @@ public record RealMicroBatch(
         Map<String, float[]> samples = new LinkedHashMap<>(Map.of("loss", new float[] {loss}));
         ByteBuffer staging = ByteBuffer.allocateDirect(Math.toIntExact(table.maxVectorLength() * Float.BYTES));
         try {
-            for (Section section : Section.values()) {
-                String part = section.name().toLowerCase(Locale.ROOT);
-                gradient.read(
-                        section.ordinal(), bytes -> staging.slice(0, bytes).order(ByteOrder.LITTLE_ENDIAN), values -> {
-                            samples.put(
-                                    "gradient of the " + part + ", vector " + samples.size(),
-                                    sample(values.asFloatBuffer()));
-                            digest.put(values);
-                        });
+            for (int section = 0; section < table.sections(); section++) {
+                String part = Section.of(section, table.spec()).name().toLowerCase(Locale.ROOT);
+                gradient.read(section, bytes -> staging.slice(0, bytes).order(ByteOrder.LITTLE_ENDIAN), values -> {
+                    samples.put(
+                            "gradient of the " + part + ", vector " + samples.size(), sample(values.asFloatBuffer()));
+                    digest.put(values);
+                });
             }
         } finally {
             BufferUtil.free(staging);

@@ -7,14 +7,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.AttentionSpec;
+import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ModuleRole;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RopeSpec;
 import org.steelworks.core.spec.TrainSpec;
 
 /** A self-test case: a small model and the code paths to run on it. */
@@ -49,6 +54,15 @@ public record SelfTestCase(
     static final int VOCAB_SIZE = 200;
 
     private static final int HIDDEN_SIZE = 64;
+    /** Shorter than the long rows, and longer than the short ones. */
+    private static final int WINDOW = 100;
+
+    /**
+     * The norms' epsilon in a model with the delta rule. Its result for a sequence's first token can be nearly zero,
+     * and a smaller epsilon would amplify the rounding errors there.
+     */
+    private static final double DELTA_RULE_EPS = 1e-4;
+
     private static final int LORA_RANK = 8;
     /** Large enough that attention is far from uniform, and that its errors show in the gradients. */
     private static final double INITIALIZER_RANGE = 0.1;
@@ -56,13 +70,15 @@ public record SelfTestCase(
     private static final long SPLIT_THRESHOLD_ELEMENTS = VOCAB_SIZE * HIDDEN_SIZE * 3L / 4;
 
     /**
-     * Creates a scaled-down version of a run's model, with the same head size and layer type, and the passes that the
+     * Creates a scaled-down version of a run's model, with the same head size and layer types, and the passes that the
      * run needs. The results are part of a GPU run's fingerprint, so any change here makes stored GPU runs start a new
      * chapter.
      *
      * @param objective null for pretraining
+     * @param positions the length of the run's longest sequence
      */
-    public static SelfTestCase ofRun(ModelSpec model, TrainSpec.Precision precision, ObjectiveSpec objective) {
+    public static SelfTestCase ofRun(
+            ModelSpec model, TrainSpec.Precision precision, ObjectiveSpec objective, int positions) {
         Set<Pass> passes = objective == null
                 ? EnumSet.of(Pass.TEXT)
                 : switch (objective.kind()) {
@@ -70,14 +86,14 @@ public record SelfTestCase(
                     case GRPO -> EnumSet.of(Pass.WEIGHTED, Pass.GENERATION);
                     default -> EnumSet.of(Pass.EXAMPLES);
                 };
-        return new SelfTestCase(model.family(), ParameterTable.of(scaledDown(model)), precision, passes);
+        return new SelfTestCase(model.family(), ParameterTable.of(scaledDown(model, positions)), precision, passes);
     }
 
     /** Creates the case of a process that scores DPO's reference model. */
     public static SelfTestCase ofScorer(ModelSpec model, TrainSpec.Precision precision) {
         return new SelfTestCase(
                 model.family(),
-                ParameterTable.of(scaledDown(model)),
+                ParameterTable.of(scaledDown(model, 1)),
                 precision,
                 EnumSet.of(Pass.WEIGHTED, Pass.GROUPS));
     }
@@ -92,16 +108,38 @@ public record SelfTestCase(
         return new SelfTestCase(name, table, precision, all, runArithmetic);
     }
 
-    private static ModelSpec scaledDown(ModelSpec model) {
+    private static ModelSpec scaledDown(ModelSpec model, int positions) {
+        ModelSpec narrow = narrowed(model);
+        if (!model.needsGeneralBlock(positions)) {
+            return narrow.toBuilder().layers(1).window(0).build();
+        }
+        BlockSpec.Builder blocks = model.blocks().toBuilder();
+        BlockSpec.DeltaRule rule = model.blocks().deltaRule();
+        if (rule != null) {
+            int keyHeads = Math.min(2, rule.keyHeads());
+            int valueHeads = keyHeads * Math.min(2, rule.valueHeads() / rule.keyHeads());
+            blocks.deltaRule(new BlockSpec.DeltaRule(keyHeads, valueHeads, rule.keySize(), rule.valueSize()));
+        }
+        // LongRoPE would limit the length. Its scaling changes only the values in a table.
+        RopeSpec rope = narrow.maxPositions() < SEQUENCE_LENGTH
+                ? RopeSpec.unscaled(model.rope().theta())
+                : model.rope();
+        return LayerSamples.oneOfEachType(narrow.toBuilder()
+                .window(Math.min(WINDOW, model.attention().window()))
+                .rope(rope)
+                .rmsNormEps(rule == null ? model.rmsNormEps() : DELTA_RULE_EPS)
+                .blocks(blocks.build())
+                .build());
+    }
+
+    private static ModelSpec narrowed(ModelSpec model) {
         AttentionSpec attention = model.attention();
         FeedForwardSpec mlp = model.feedForward();
         int kvHeads = Math.min(2, attention.kvHeads());
         return model.toBuilder()
                 .vocabSize(VOCAB_SIZE)
                 .hiddenSize(HIDDEN_SIZE)
-                .layers(1)
                 .maxPositions(SEQUENCE_LENGTH)
-                .window(0)
                 .lora(
                         model.hasLora()
                                 ? new LoraSpec(
@@ -123,7 +161,7 @@ public record SelfTestCase(
                 .build();
     }
 
-    /** Every model family and every variant of Steel-LLM, each with all passes. */
+    /** Every family with its own kernels and every variant of Steel-LLM, each with all passes. */
     public static List<SelfTestCase> all(TrainSpec.Precision precision) {
         Map<String, ParameterTable> models = new LinkedHashMap<>();
         models.put("qwen2", ParameterTable.of(small(64).build()));
@@ -161,6 +199,39 @@ public record SelfTestCase(
         List<SelfTestCase> cases = new ArrayList<>();
         models.forEach((name, table) -> cases.add(new SelfTestCase(name, table, precision, EnumSet.allOf(Pass.class))));
         return cases;
+    }
+
+    /** Two models that together have every core of the general block, each with all passes. They need stock kernels. */
+    public static List<SelfTestCase> ofGeneralBlock(TrainSpec.Precision precision) {
+        ModelSpec deltaRule = small(256)
+                .rmsNormEps(DELTA_RULE_EPS)
+                .layers(2)
+                .attentionBias(AttentionSpec.Bias.NONE)
+                .qkNorm(true)
+                .blocks(BlockSpec.builder()
+                        .layerTypes(List.of(LayerType.LINEAR_ATTENTION, LayerType.FULL_ATTENTION))
+                        .with(BlockSpec.Option.GAIN_OFFSET)
+                        .with(BlockSpec.Option.GATED_QUERY)
+                        .convTaps(4)
+                        .deltaRule(new BlockSpec.DeltaRule(1, 2, 32, 32))
+                        .build())
+                .build();
+        ModelSpec window = small(64)
+                .layers(2)
+                .attentionBias(AttentionSpec.Bias.NONE)
+                .window(WINDOW)
+                .blocks(BlockSpec.builder()
+                        .layerTypes(List.of(LayerType.CONV, LayerType.SLIDING_ATTENTION))
+                        .name(ModuleRole.MLP_POST_NORM, "post_feedforward_layernorm")
+                        .with(BlockSpec.Option.GELU)
+                        .convTaps(3)
+                        .paddingRow(0)
+                        .build())
+                .build();
+        Set<Pass> passes = EnumSet.allOf(Pass.class);
+        return List.of(
+                new SelfTestCase("delta rule, gated attention", ParameterTable.of(deltaRule), precision, passes),
+                new SelfTestCase("convolution, window", ParameterTable.of(window), precision, passes));
     }
 
     private static ModelSpec.Builder small(int headSize) {

@@ -16,6 +16,8 @@ import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.FeedForwardKind;
+import org.steelworks.core.spec.LoraSpec;
+import org.steelworks.core.spec.ModuleRole;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
@@ -48,7 +50,8 @@ final class SelfTestPasses {
     /** A sentinel far larger than any real gradient value. */
     private static final float STALE_GRADIENT = 1e6f;
 
-    private static final String FINAL_NORM_WEIGHT = "model.norm.weight";
+    /** The logarithm of a decay rate at which the delta rule remembers a token beyond its chunk. */
+    private static final float SLOW_LOG_RATE = -4;
 
     private final SteelDecoder decoder;
     private final DeviceVectors weights;
@@ -89,18 +92,25 @@ final class SelfTestPasses {
 
     /**
      * Creates the base weights. In softmoe_v2, a slot is a sum of tokens rather than a mean, so the preceding norm
-     * weight is reduced to keep the experts from amplifying rounding errors.
+     * weight is reduced to keep the experts from amplifying rounding errors. The delta rule decays slowly.
      */
     private static FlatVectors weights(ParameterTable table) {
         FlatVectors weights = FlatVectors.initial(table, SEED);
         if (table.spec().feedForward().kind() == FeedForwardKind.SOFTMOE_V2) {
-            FloatBuffer normWeight = weights.bytes(table.find("model.layers.0.post_attention_layernorm.weight"))
-                    .asFloatBuffer();
-            while (normWeight.hasRemaining()) {
-                normWeight.put(1f / 16);
-            }
+            fill(weights.bytes(table.find("model.layers.0.post_attention_layernorm.weight")), 1f / 16);
         }
+        String logRate = table.spec().blocks().name(ModuleRole.DELTA_LOG_RATE);
+        table.parameters().stream()
+                .filter(parameter -> LoraSpec.matches(logRate, parameter.name()))
+                .forEach(parameter -> fill(weights.bytes(parameter), SLOW_LOG_RATE));
         return weights;
+    }
+
+    private static void fill(ByteBuffer bytes, float value) {
+        FloatBuffer values = bytes.asFloatBuffer();
+        while (values.hasRemaining()) {
+            values.put(value);
+        }
     }
 
     private void run(SelfTestCase.Pass next) {
@@ -203,7 +213,15 @@ final class SelfTestPasses {
         ByteBuffer logits = AlignedBuffers.allocate(DType.F32, 3L * VOCAB_SIZE);
         try (KvCache first = decoder.cache(2 * PROMPT_LENGTH);
                 KvCache other = decoder.cache(2 * PROMPT_LENGTH)) {
-            decoder.prefill(tokens(PROMPT_LENGTH), weights, first, () -> false).close();
+            int[] prompt = tokens(PROMPT_LENGTH);
+            int snapshotAt = decoder.needsSnapshots() ? PROMPT_LENGTH / 2 : 0;
+            if (snapshotAt > 0) {
+                decoder.prefill(Arrays.copyOf(prompt, snapshotAt), weights, first, () -> false)
+                        .close();
+                first.snapshot();
+            }
+            decoder.prefill(Arrays.copyOfRange(prompt, snapshotAt, PROMPT_LENGTH), weights, first, () -> false)
+                    .close();
             decoder.copyCachePrefix(first, other, PROMPT_LENGTH / 2);
             decoder.prefill(tokens(PROMPT_LENGTH), weights, other, () -> false).close();
             decoder.decodeStep(tokens(2), weights, List.of(first, other), 3, logits, () -> false);
@@ -310,10 +328,11 @@ final class SelfTestPasses {
         for (int section = 0; section < decoder.table().sections(); section++) {
             gradient.store(section, host);
         }
+        String finalNorm = decoder.table().spec().finalNormWeight();
         for (ParameterPiece piece : decoder.table().pieces()) {
             String name = piece.parameter().name().replaceFirst("experts\\.\\d+", "experts.*");
-            if (piece.length() < MIN_GRADIENT_ELEMENTS || name.equals(FINAL_NORM_WEIGHT)) {
-                name = FINAL_NORM_WEIGHT + " and smaller parameters";
+            if (piece.length() < MIN_GRADIENT_ELEMENTS || name.equals(finalNorm)) {
+                name = finalNorm + " and smaller parameters";
             }
             addResult("gradient of " + name, host.bytes(piece).asFloatBuffer());
         }

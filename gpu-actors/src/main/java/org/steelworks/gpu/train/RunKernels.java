@@ -30,7 +30,8 @@ public record RunKernels(KernelLibrary library, Fingerprint fingerprint, Reason 
         if (setup.train().device() != TrainSpec.Device.CUDA) {
             return of(host, setup);
         }
-        SelfTestCase test = SelfTestCase.ofRun(setup.model(), setup.train().precision(), setup.objective())
+        SelfTestCase test = SelfTestCase.ofRun(
+                        setup.model(), setup.train().precision(), setup.objective(), setup.sequenceLength())
                 .withArithmetic(setup.arithmetic());
         TestedKernels tested = TestedKernels.open(host, setup.kernels(), test, RealMicroBatch.of(setup));
         Map<String, String> items = items(tested.library(), setup);

@@ -4,10 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
+import java.util.function.IntToLongFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.LayerType;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.GoldenFiles;
@@ -217,5 +222,60 @@ class MemoryPlanTest {
         assertThatThrownBy(
                         () -> MemoryPlan.of(table, trainSpec(TrainSpec.Precision.FP32, 0), 2, 3, 48, null, 256, true))
                 .hasMessageContaining("3 replicas over 2 workers");
+    }
+
+    /**
+     * A layer keeps the inputs of its blocks (2 x 16), of attention (64) and of the MLP's core (48).
+     * The convolution keeps 48 instead of 64, and the delta rule 52. A recomputed layer keeps only its input.
+     */
+    @ParameterizedTest
+    @CsvSource({"0, 132", "1, 128", "2, 144"})
+    void eachLayerOfTheGeneralBlockKeepsItsOwnActivations(int layer, int elements) {
+        ParameterTable mixed = ParameterTable.of(TinyModels.withAllCores());
+        IntToLongFunction activations = recomputed -> MemoryPlan.of(
+                        mixed, trainSpec(TrainSpec.Precision.FP32, recomputed), 1, 1, 48, null, 256, true)
+                .activations();
+
+        assertThat(activations.applyAsLong(layer) - activations.applyAsLong(layer + 1))
+                .isEqualTo((elements - 16L) * 2 * 48 * 4);
+    }
+
+    /** The number of groups in a batch affects the results, so it must stay that of stored runs. */
+    @ParameterizedTest
+    @EnumSource
+    void aWindowThatNoRolloutExceedsChangesNoPlan(TrainSpec.Device device) {
+        TrainSpec train = trainSpec(TrainSpec.Precision.BF16_MIXED, 0, device);
+        ModelSpec windowed = table.spec().toBuilder().window(48).build();
+        PassShape shape = PassShape.of(table.spec(), train, grpo(4000, 16), 48);
+
+        assertThat(PassShape.of(windowed, train, grpo(4000, 16), 48)).isEqualTo(shape);
+        assertThat(shape.rolloutBytes(windowed, train)).isEqualTo(shape.rolloutBytes(table.spec(), train));
+    }
+
+    /** A state of the delta rule does not grow with the length, so each answer has a whole one. */
+    @Test
+    void aGpuHoldsOneStateForEachAnswer() {
+        ModelSpec model = LayerSamples.ofType(TinyModels.withAllCores(), LayerType.LINEAR_ATTENTION, 4, 61);
+        TrainSpec onGpu = trainSpec(TrainSpec.Precision.FP32, 0, TrainSpec.Device.CUDA);
+        long stateBytes = 4 * (2 * 32 + 2 * 8 * 8) * 4L;
+
+        assertThat(RolloutRule.bytes(model, onGpu, 1, 48, 48) - RolloutRule.bytes(model, onGpu, 1, 8, 48))
+                .isGreaterThanOrEqualTo(40 * stateBytes);
+        assertThat(RolloutRule.groupsPerBatch(model, onGpu, grpo(400_000, 16).grpo(), 4))
+                .as("the states are not in host memory")
+                .isEqualTo(4);
+    }
+
+    /** Only one of the four layers has keys for all positions. Each takes 128 bytes. */
+    @Test
+    void theLongestSequenceOfACacheCountsFixedStatesOnce() {
+        ModelSpec model =
+                TinyModels.withAllCores().toBuilder().maxPositions(100_000).build();
+        DecodingPlan plan = new DecodingPlan(model, TrainSpec.Device.CUDA, TrainSpec.Precision.FP32);
+
+        assertThat(plan.longestSequence(plan.cacheBytes(5000) + 1000 * 128 + 127))
+                .isEqualTo(6000);
+        assertThat(plan.longestSequence(100)).isZero();
+        assertThat(plan.longestSequence(Long.MAX_VALUE)).isEqualTo(100_000);
     }
 }

@@ -167,4 +167,30 @@ class ThroughputPlanTest {
         assertThat(new ThroughputPlan.Times(10, 120, 90, 21).fastestOfRepeats(repeats::next, 10))
                 .isEqualTo(new ThroughputPlan.Times(10, 19, 15, 20));
     }
+
+    /** The measured layers have attention, and the others take half a second longer. */
+    @Test
+    void layersOfOtherTypesAddTheirOwnTime() {
+        ModelSpec mixed = TinyModels.withAllCores();
+        Times common = new Times(
+                BASE_SECONDS + SECONDS_PER_LAYER,
+                BASE_SECONDS + 2 * SECONDS_PER_LAYER,
+                BASE_SECONDS + SECONDS_PER_LAYER,
+                2 * (BASE_SECONDS + SECONDS_PER_LAYER));
+
+        ThroughputPlan plan = ThroughputPlan.of(
+                mixed,
+                train(8, 0),
+                SEQUENCE_LENGTH,
+                ThroughputPlan.ComputedFractions.ALL,
+                new BenchmarkShape(4, SEQUENCE_LENGTH, 15, 61),
+                common.withSlowerLayers(0.75 * 0.5),
+                1,
+                1,
+                1,
+                new ThroughputPlan.Validation(0, SEQUENCE_LENGTH));
+
+        assertThat(plan.stepSeconds())
+                .isCloseTo(2 * (BASE_SECONDS + 4 * SECONDS_PER_LAYER + 3 * 0.5), withinPercentage(1e-6));
+    }
 }

@@ -35,7 +35,7 @@ class CudaKernelChoiceSystemTest {
             .feedForward(FeedForwardSpec.swiGlu(80))
             .build();
 
-    private static final SelfTestCase SMALL = SelfTestCase.ofRun(MODEL, BF16_MIXED, null);
+    private static final SelfTestCase SMALL = SelfTestCase.ofRun(MODEL, BF16_MIXED, null, SelfTestCase.SEQUENCE_LENGTH);
     private static final RealMicroBatch REAL = RealMicroBatch.of(MODEL, BF16_MIXED, Arithmetic.NEWEST, 3, 50);
 
     @ParameterizedTest

@@ -165,7 +165,7 @@ class CudaKernelsSystemTest {
         OnDevice.run(cpu -> TestedKernels.open(
                         cpu,
                         set,
-                        SelfTestCase.ofRun(model, BF16_MIXED, null),
+                        SelfTestCase.ofRun(model, BF16_MIXED, null, SelfTestCase.SEQUENCE_LENGTH),
                         RealMicroBatch.of(model, BF16_MIXED, Arithmetic.NEWEST, 8, 2048))
                 .library()
                 .close());
@@ -274,7 +274,10 @@ class CudaKernelsSystemTest {
 
     static SelfTestCase caseWithHeadSize(int headSize, TrainSpec.Precision precision) {
         SelfTestCase steel = SelfTestCase.ofRun(
-                TrainingRate.STEEL_LLM.toBuilder().headSize(headSize).build(), precision, null);
+                TrainingRate.STEEL_LLM.toBuilder().headSize(headSize).build(),
+                precision,
+                null,
+                SelfTestCase.SEQUENCE_LENGTH);
         return new SelfTestCase("", steel.table(), precision, EnumSet.allOf(SelfTestCase.Pass.class));
     }
 

@@ -88,7 +88,8 @@ class GpuBranchesTest {
 
     @Test
     void fusedLmHeadAccumulationMatchesTheUnfusedVersion() {
-        SelfTestCase test = SelfTestCase.ofRun(TrainingRate.STEEL_LLM, TrainSpec.Precision.BF16_MIXED, null);
+        SelfTestCase test = SelfTestCase.ofRun(
+                TrainingRate.STEEL_LLM, TrainSpec.Precision.BF16_MIXED, null, SelfTestCase.SEQUENCE_LENGTH);
         OnDevice.run(cpu -> {
             try (KernelLibrary unfused = withBf16Head().open();
                     KernelLibrary fused = withBf16Head()

@@ -12,15 +12,23 @@ import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.EditedKernels;
+import org.steelworks.gpu.fixture.MuonSetups;
 import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.Placement;
 
 /** Runs the self-test with real values, using a CPU with separate memory as the device. */
 class SelfTestTest {
-    private static final SelfTestCase STEEL_LLM_CASE = SelfTestCase.ofRun(TrainingRate.STEEL_LLM, BF16_MIXED, null);
+    private static final SelfTestCase STEEL_LLM_CASE =
+            SelfTestCase.ofRun(TrainingRate.STEEL_LLM, BF16_MIXED, null, SelfTestCase.SEQUENCE_LENGTH);
 
     @Test
     void acceptsADeviceThatMatchesTheCpu() {
@@ -45,6 +53,7 @@ class SelfTestTest {
     void toleranceAllowsForBf16Rounding() {
         List<SelfTestCase> cases = new ArrayList<>(SelfTestCase.all(BF16_MIXED));
         cases.add(STEEL_LLM_CASE);
+        cases.addAll(SelfTestCase.ofGeneralBlock(BF16_MIXED));
         SoftAssertions softly = new SoftAssertions();
         OnDevice.run(cpu -> {
             for (SelfTestCase test : cases) {
@@ -84,5 +93,55 @@ class SelfTestTest {
                         .hasMessageContainingAll("failed its self-test", message, "steel doctor --gpu");
             }
         });
+    }
+
+    /** The model's first layer has only one of the cores. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "delta_rule | memory, carries[n]) | memory, carries[n] * 0.0)",
+                "convolution_span | (c * mixed) | (b * mixed)",
+                "trailing_attention | T - S - window + 1 | T - S - window // 2"
+            })
+    void refusesADeviceWithAWrongCoreOfTheRun(String kernel, String originalCode, String buggyCode) {
+        ModelSpec model = TinyModels.withAllCores();
+        SelfTestCase test = SelfTestCase.ofRun(model, FP32, null, model.maxPositions());
+        OnDevice.run(cpu -> {
+            try (KernelLibrary device = new EditedKernels()
+                            .replace(kernel, originalCode, buggyCode)
+                            .open(Placement.HOST_APART);
+                    KernelLibrary sound = KernelLibrary.open(Placement.HOST_APART)) {
+                RealMicroBatch real = RealMicroBatch.of(model, FP32, Arithmetic.NEWEST, 1, 130);
+
+                assertThatThrownBy(() -> SelfTest.requirePass(cpu, device, test))
+                        .hasMessageContaining("differs from the CPU's");
+                assertThat(real.compute(device).digest())
+                        .isNotEqualTo(real.compute(sound).digest());
+            }
+        });
+    }
+
+    /** The self-test's results are in the fingerprint of stored runs, none of which exceeded its window. */
+    @Test
+    void aWindowIsTestedOnlyIfTheRunExceedsIt() {
+        ModelSpec plain = TinyModels.smallDenseTable().spec();
+        ModelSpec windowed = plain.toBuilder().window(32).build();
+
+        assertThat(SelfTestCase.ofRun(windowed, FP32, null, 32).table().spec())
+                .isEqualTo(SelfTestCase.ofRun(plain, FP32, null, 32).table().spec());
+        assertThat(SelfTestCase.ofRun(windowed, FP32, null, 33).table().spec().windowOf(0))
+                .isEqualTo(32);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"32, AUTO", "33, STOCK"})
+    void aRunOnTheGeneralBlockDoesNotTryTheFusedKernels(int length, TrainSpec.Kernels expected) {
+        ModelSpec model =
+                TinyModels.smallDenseTable().spec().toBuilder().window(32).build();
+        TrainSpec train = MuonSetups.train(null, FP32, TrainSpec.Device.CUDA);
+
+        assertThat(new RunSetup(new RunId("window"), model, train, length, "", "", 1, 0).kernels())
+                .isEqualTo(expected);
     }
 }

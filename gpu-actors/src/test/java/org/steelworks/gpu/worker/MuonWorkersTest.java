@@ -6,6 +6,8 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.id.RunId;
@@ -14,6 +16,7 @@ import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.MuonSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.MuonSetups;
+import org.steelworks.gpu.fixture.TinyModels;
 
 /** Tests bit-exact Muon runs with real kernels, Aeron and state machines. The model has matrices of two buckets. */
 @Timeout(300)
@@ -34,18 +37,26 @@ class MuonWorkersTest {
     @Tag("long")
     @Test
     void shouldBeBitIdenticalUnderKills() throws Exception {
-        assertSurvivesKills(2, TrainSpec.Precision.FP32, TrainSpec.ReduceDtype.FP32);
+        assertSurvivesKills(setup(20, TrainSpec.Precision.FP32, TrainSpec.ReduceDtype.FP32), 2);
     }
 
     @Tag("long")
     @Test
     void shouldBeBitIdenticalUnderKillsInBf16() throws Exception {
-        assertSurvivesKills(ClusterSpec.ALL, TrainSpec.Precision.BF16_MIXED, TrainSpec.ReduceDtype.BF16);
+        assertSurvivesKills(setup(20, TrainSpec.Precision.BF16_MIXED, TrainSpec.ReduceDtype.BF16), ClusterSpec.ALL);
     }
 
-    private static void assertSurvivesKills(
-            int replicas, TrainSpec.Precision precision, TrainSpec.ReduceDtype reduceDtype) throws Exception {
-        RunSetup setup = setup(20, precision, reduceDtype);
+    /** The rows are longer than the window and than a chunk of the delta rule. */
+    @Tag("long")
+    @ParameterizedTest
+    @CsvSource({"false, FP32", "true, BF16_MIXED"})
+    void allCoresOfTheGeneralBlockAreBitIdenticalUnderKillsWithEitherOptimizer(
+            boolean muon, TrainSpec.Precision precision) throws Exception {
+        TrainSpec train = MuonSetups.train(muon ? MuonSpec.DEFAULT : null, precision, TrainSpec.Device.CPU);
+        assertSurvivesKills(new RunSetup(new RunId("cores"), TinyModels.withAllCores(), train, 70, "", "", 1000, 0), 2);
+    }
+
+    private static void assertSurvivesKills(RunSetup setup, int replicas) throws Exception {
         Result baseline = run(setup, 1, ClusterSpec.ALL);
         try (LocalRun run = new LocalRun(setup, 3, replicas)) {
             run.runUntil(2);

@@ -1,12 +1,16 @@
 package org.steelworks.core.model;
 
+import java.util.Objects;
+import org.steelworks.core.spec.Block;
+import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
  * Counts the FLOPs of the matrix products in training. A backward pass costs twice its forward pass. The embedding
- * lookup is free, causal attention counts half of the attention matrix, and an expert of softmoe_v2 or v3 is counted
- * per slot rather than per token. Activation recomputation is not counted, since it does not advance training.
+ * lookup is free, causal attention counts the visible part of the attention matrix, and the delta rule counts its
+ * token-by-token form. An expert of softmoe_v2 or v3 is counted per slot rather than per token.
+ * Activation recomputation is not counted, since it does not advance training.
  *
  * <p>A step's {@code mfu} is this count for {@code global_batch} sequences, divided by the step time, the number of
  * members and one member's peak rate. Workers measure the peak in the run's precision when they open the run
@@ -25,16 +29,37 @@ public final class FlopCount {
     public static double ofSequence(ModelSpec model, int tokens) {
         ParameterTable trainable = ParameterTable.of(model);
         ParameterTable table = trainable.base();
-        double projectionMacs = (double) tokens * (table.length(LayerPart.QKV) + table.length(LayerPart.OUTPUT));
-        double attentionMacs = (double) tokens * tokens * model.attention().queryWidth();
-        double lmHeadMacs = (double) tokens * model.vocabSize() * model.hiddenSize();
-        if (model.hasLora()) {
-            return FLOPS_PER_FROZEN_MAC
-                            * (model.layers() * (projectionMacs + feedForwardMacs(table, tokens)) + lmHeadMacs)
-                    + FLOPS_PER_MAC * (model.layers() * attentionMacs + (double) tokens * trainable.elements());
+        double weightMacs = (double) tokens * model.vocabSize() * model.hiddenSize();
+        double coreMacs = 0;
+        for (int layer = 0; layer < model.layers(); layer++) {
+            for (Block.Linear linear : Block.mixer(model, layer).linears()) {
+                weightMacs += (double) tokens * linear.weights();
+            }
+            weightMacs += feedForwardMacs(table, tokens);
+            coreMacs += coreMacs(model, layer, tokens);
         }
-        return FLOPS_PER_MAC
-                * (model.layers() * (projectionMacs + attentionMacs + feedForwardMacs(table, tokens)) + lmHeadMacs);
+        return model.hasLora()
+                ? FLOPS_PER_FROZEN_MAC * weightMacs
+                        + FLOPS_PER_MAC * (coreMacs + (double) tokens * trainable.elements())
+                : FLOPS_PER_MAC * (weightMacs + coreMacs);
+    }
+
+    /** The products with which a layer mixes positions. */
+    private static double coreMacs(ModelSpec model, int layer, double tokens) {
+        return switch (model.layerType(layer)) {
+            case FULL_ATTENTION, SLIDING_ATTENTION -> {
+                int window = model.windowOf(layer);
+                double beyondWindow = window == 0 ? 0 : Math.max(0, tokens - window);
+                yield (tokens * tokens - beyondWindow * beyondWindow)
+                        * model.attention().queryWidth();
+            }
+            case LINEAR_ATTENTION -> {
+                // A token reads the memory with its key and with its query, and writes it once.
+                BlockSpec.DeltaRule rule = Objects.requireNonNull(model.blocks().deltaRule());
+                yield 3 * tokens * rule.keySize() * rule.valueWidth();
+            }
+            case CONV -> 0;
+        };
     }
 
     private static double feedForwardMacs(ParameterTable table, double tokens) {

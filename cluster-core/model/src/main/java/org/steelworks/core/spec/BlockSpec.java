@@ -116,19 +116,25 @@ public record BlockSpec(
         return new Builder();
     }
 
+    /** Returns a builder initialized from these values. */
+    public Builder toBuilder() {
+        Builder builder = builder()
+                .layerTypes(layerTypes)
+                .layersWithoutRope(layersWithoutRope)
+                .slidingRope(slidingRope)
+                .multipliers(multipliers)
+                .queryScale(queryScale)
+                .convTaps(convTaps)
+                .deltaRule(deltaRule)
+                .paddingRow(paddingRow);
+        names.forEach(builder::name);
+        options.forEach(builder::with);
+        return builder;
+    }
+
     /** Returns a copy with another {@link #paddingRow}. */
     public BlockSpec withPaddingRow(int row) {
-        return new BlockSpec(
-                layerTypes,
-                layersWithoutRope,
-                slidingRope,
-                names,
-                options,
-                multipliers,
-                queryScale,
-                convTaps,
-                deltaRule,
-                row);
+        return toBuilder().paddingRow(row).build();
     }
 
     public boolean has(Option option) {

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.recipe.RecipeProblem.Code;
+import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.EvaluationSpec;
@@ -476,5 +478,23 @@ class RecipeReaderTest {
         assertThat(read(recipe).spec().cluster().auditEvery()).isEqualTo(steps);
         assertThat(read(recipe).resolvedYaml()).contains("  audit_every: " + written + "\n");
         assertThat(read(MINIMAL).resolvedYaml()).doesNotContain("audit_every");
+    }
+
+    @Test
+    void fusedKernelsAreRefusedWhereTheGeneralBlockComputes() {
+        String fused = MINIMAL + "  device: cuda\n  kernels: fused\n";
+        Function<ModelSpec, Recipe> read =
+                model -> new RecipeReader(path -> model).read(fused, "recipe.yaml", folder, Overrides.none());
+        BlockSpec gelu = BlockSpec.builder().with(BlockSpec.Option.GELU).build();
+
+        assertThatThrownBy(() -> read.apply(MODEL.toBuilder().blocks(gelu).build()))
+                .hasMessageContainingAll("train.kernels", "no fused kernels for the layers", "Remove the key");
+        assertThatThrownBy(() -> read.apply(MODEL.toBuilder().window(63).build()))
+                .hasMessageContaining("beyond the model's sliding_window 63");
+        assertThat(read.apply(MODEL.toBuilder().window(64).build())
+                        .training()
+                        .train()
+                        .kernels())
+                .isEqualTo(TrainSpec.Kernels.FUSED);
     }
 }

@@ -1,7 +1,9 @@
 package org.steelworks.ops.workflow.finetune;
 
 import org.steelworks.core.model.FlopCount;
+import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
@@ -23,6 +25,14 @@ final class GpuStepTimeEstimate {
 
     private static final double DECODING_LAYER_SECONDS = 1.2e-3;
 
+    /** The general block launches about twice as many kernels, and decodes each sequence with its own launches. */
+    private static final double GENERAL_BLOCK_FACTOR = 2;
+
+    private static final double DECODING_SEQUENCE_SECONDS = 0.2e-3;
+
+    /** The delta rule launches kernels for each chunk of tokens in turn. */
+    private static final double DELTA_RULE_SECONDS_PER_TOKEN = 5e-6;
+
     /** The time to copy and update one trained parameter on the host. */
     private static final double UPDATE_SECONDS_PER_PARAMETER = 1.5e-9;
 
@@ -39,16 +49,21 @@ final class GpuStepTimeEstimate {
         double rows = workload.computed().layers()
                 * train.microBatch()
                 * (objective == null ? 1 : objective.sequencesPerSample());
+        boolean general = model.needsGeneralBlock(workload.length());
+        int deltaLayers = LayerSamples.counts(model).getOrDefault(LayerType.LINEAR_ATTENTION, 0);
         double forwardBackwardSeconds = Math.max(
-                model.layers() * TRAINING_LAYER_SECONDS,
+                model.layers() * TRAINING_LAYER_SECONDS * (general ? GENERAL_BLOCK_FACTOR : 1)
+                        + deltaLayers * rows * workload.length() * DELTA_RULE_SECONDS_PER_TOKEN,
                 rows * FlopCount.ofSequence(model, workload.length()) / (mixedPrecision ? BF16_FLOPS : FP32_FLOPS));
         int extraForwardPasses =
                 (train.recomputeLayers() > 0 ? 1 : 0) + (objective != null && objective.needsReferenceModel() ? 1 : 0);
         double microBatchSeconds = forwardBackwardSeconds * (1 + extraForwardPasses / 2.0);
         if (objective != null && objective.kind() == RunKind.GRPO) {
             double weightBytes = (double) table.base().elements() * (mixedPrecision ? Short.BYTES : Float.BYTES);
+            double sequences = (double) train.microBatch() * objective.sequencesPerSample();
+            double layerSeconds = DECODING_LAYER_SECONDS + (general ? sequences * DECODING_SEQUENCE_SECONDS : 0);
             microBatchSeconds += objective.grpo().newTokens()
-                    * Math.max(model.layers() * DECODING_LAYER_SECONDS, weightBytes / MEMORY_BYTES_PER_SECOND);
+                    * Math.max(model.layers() * layerSeconds, weightBytes / MEMORY_BYTES_PER_SECOND);
         }
         double microBatches = Math.ceil((double) train.leaves() / workers) * train.accumulate();
         return microBatches * microBatchSeconds

@@ -172,6 +172,15 @@ class PretrainingTokensTest {
     }
 
     @Test
+    void aWindowThatTheStartingModelLacksGetsAWarning() throws IOException {
+        Path model = corpus.model("model", config, tokenizer, List.of());
+        edit(config, json -> json.put("model_type", "mistral")
+                .put("sliding_window", 8)
+                .remove("architectures"));
+        assertThat(warnings("model.init=" + model)).contains("sliding_window is 8 instead of 0");
+    }
+
+    @Test
     void aQwen2ModelGetsAWarningOnlyIfItsTokenizerIsNotOfQwensKind() throws IOException {
         corpus.config("config.json", "qwen2", SIZE);
         assertThat(warnings()).isEmpty();

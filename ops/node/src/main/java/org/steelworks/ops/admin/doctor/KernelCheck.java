@@ -31,6 +31,10 @@ record KernelCheck(KernelLibrary cpu, KernelLibrary gpu, ObjectNode report, Cons
             record("known_answers", "known answers", KnownAnswers.failure(gpu), "exact");
         }
         precisions.forEach(precision -> SelfTestCase.all(precision).forEach(this::selfTest));
+        if (gpu.fused().isEmpty()) {
+            precisions.forEach(
+                    precision -> SelfTestCase.ofGeneralBlock(precision).forEach(this::selfTest));
+        }
         TrainSpec.Precision fastest = precisions.get(precisions.size() - 1);
         ObjectNode speed = report.putObject("speed");
         new SpeedCheck(cpu, gpu, fastest, speed, listener).run();

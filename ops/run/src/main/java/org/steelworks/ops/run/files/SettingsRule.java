@@ -5,17 +5,22 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.NamePattern;
+import org.steelworks.core.spec.RopeSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
@@ -162,6 +167,34 @@ public final class SettingsRule {
         keys.put("rope_theta", spec -> spec.rope().theta());
         keys.put("rope_scaling", spec -> spec.rope().scalingConfig());
         keys.put("rms_norm_eps", ModelSpec::rmsNormEps);
+        keys.put("partial_rotary_factor", spec -> spec.rope().rotaryFraction());
+        keys.put("sliding_window", spec -> spec.attention().window());
+        keys.put("the list of layers with a window", spec -> layers(spec, layer -> spec.windowOf(layer) != 0));
+        keys.put("the list of layers without RoPE", spec -> spec.blocks().layersWithoutRope());
+        if (model.blocks().slidingRope() != null || start.blocks().slidingRope() != null) {
+            keys.put("rope_theta of layers with a window", spec -> slidingRope(spec)
+                    .theta());
+            keys.put("rope_scaling of layers with a window", spec -> slidingRope(spec)
+                    .scalingConfig());
+        }
+        keys.put(
+                "the multiplier of the embedding",
+                spec -> spec.blocks().multipliers().embedding());
+        keys.put(
+                "the multiplier of each block",
+                spec -> spec.blocks().multipliers().residual());
+        keys.put(
+                "the divisor of the logits", spec -> spec.blocks().multipliers().logitDivisor());
+        if (model.attention().headSize() == start.attention().headSize()) {
+            keys.put("the scale of the attention scores", ModelSpec::attentionScale);
+        }
+        keys.put(
+                "llama_4_scaling_beta",
+                spec -> spec.blocks().queryScale() == null
+                        ? 0
+                        : spec.blocks().queryScale().beta());
+        keys.put("the activation", spec -> spec.blocks().has(BlockSpec.Option.GELU) ? "GELU" : "SiLU");
+        keys.put("the offset of the norms' gains", spec -> spec.blocks().gainOffset());
         String differences = keys.entrySet().stream()
                 .filter(key ->
                         !key.getValue().apply(model).equals(key.getValue().apply(start)))
@@ -174,6 +207,14 @@ public final class SettingsRule {
                         "model.config",
                         "it differs from that of model.init: " + differences + ", so the first loss will be higher",
                         "Unless you intend that, name the config.json of model.init");
+    }
+
+    private static List<Integer> layers(ModelSpec model, IntPredicate condition) {
+        return IntStream.range(0, model.layers()).filter(condition).boxed().toList();
+    }
+
+    private static RopeSpec slidingRope(ModelSpec model) {
+        return Objects.requireNonNullElse(model.blocks().slidingRope(), model.rope());
     }
 
     /** Warns of a learning rate that is likely to cause catastrophic forgetting. */

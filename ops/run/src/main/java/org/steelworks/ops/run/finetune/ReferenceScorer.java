@@ -44,7 +44,9 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
                     run.train().device(),
                     run.train().precision(),
                     run.cluster().threadsPerWorker(),
-                    run.train().kernels());
+                    run.model().spec().needsGeneralBlock(run.data().sequenceLength())
+                            ? TrainSpec.Kernels.STOCK
+                            : run.train().kernels());
         }
 
         /** A run that has lost its encoded examples scores them again with the kernels of its oldest checkpoint. Blocks on disk I/O. */
@@ -102,7 +104,9 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
             return KernelLibrary.open();
         }
         try (KernelLibrary cpu = KernelLibrary.open()) {
-            return TestedKernels.open(cpu, settings.kernels(), SelfTestCase.ofScorer(model, settings.precision()), null)
+            // The reference may be of another family than the run's model.
+            TrainSpec.Kernels requested = model.needsGeneralBlock(1) ? TrainSpec.Kernels.STOCK : settings.kernels();
+            return TestedKernels.open(cpu, requested, SelfTestCase.ofScorer(model, settings.precision()), null)
                     .library();
         }
     }

@@ -1,8 +1,12 @@
 package org.steelworks.ops.run.plan;
 
 import java.io.IOException;
+import java.util.Map;
 import java.util.Set;
+import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunSpec;
@@ -63,27 +67,39 @@ final class GenerationProbe {
             return device.call("measure writing", () -> {
                 try (KernelLibrary library =
                         KernelLibrary.open(Placement.of(run.train().device()))) {
-                    double oneLayerSeconds = secondsPerToken(library, run, 1, shape.smallVocab());
-                    double perLayerSeconds =
-                            Math.max(0, secondsPerToken(library, run, 2, shape.smallVocab()) - oneLayerSeconds);
-                    double extraVocabSeconds =
-                            Math.max(0, secondsPerToken(library, run, 1, shape.largeVocab()) - oneLayerSeconds);
-                    ModelSpec model = run.model().spec();
-                    double vocabScale = (double) (model.vocabSize() - shape.smallVocab())
-                            / Math.max(1, shape.largeVocab() - shape.smallVocab());
-                    return run.objective().grpo().newTokens()
-                            * (oneLayerSeconds
-                                    + perLayerSeconds * (model.layers() - 1)
-                                    + extraVocabSeconds * Math.max(0, vocabScale));
+                    return run.objective().grpo().newTokens() * secondsPerToken(library, run, shape);
                 }
             });
         }
     }
 
-    /** Measures the seconds of one decoding step for all completions of a prompt, at half the completion length. */
-    private static double secondsPerToken(KernelLibrary library, RunSpec.Training run, int layers, int vocab)
+    /** Extrapolates from layers of the commonest type, and corrects that with one layer of each other type. */
+    private static double secondsPerToken(KernelLibrary library, RunSpec.Training run, BenchmarkShape shape)
             throws IOException {
-        ParameterTable table = ParameterTable.of(run.model().spec().base().withSize(layers, vocab));
+        ModelSpec model = run.model().spec();
+        LayerType common = LayerSamples.commonestType(model);
+        double oneLayerSeconds = secondsPerToken(library, run, common, 1, shape.smallVocab());
+        double perLayerSeconds =
+                Math.max(0, secondsPerToken(library, run, common, 2, shape.smallVocab()) - oneLayerSeconds);
+        double extraVocabSeconds =
+                Math.max(0, secondsPerToken(library, run, common, 1, shape.largeVocab()) - oneLayerSeconds);
+        double layerSeconds = perLayerSeconds * (model.layers() - 1);
+        for (Map.Entry<LayerType, Integer> count : LayerSamples.counts(model).entrySet()) {
+            if (count.getKey() != common) {
+                double extra = secondsPerToken(library, run, count.getKey(), 1, shape.smallVocab()) - oneLayerSeconds;
+                layerSeconds += count.getValue() * Math.max(-perLayerSeconds, extra);
+            }
+        }
+        double vocabScale = (double) (model.vocabSize() - shape.smallVocab())
+                / Math.max(1, shape.largeVocab() - shape.smallVocab());
+        return oneLayerSeconds + layerSeconds + extraVocabSeconds * Math.max(0, vocabScale);
+    }
+
+    /** Measures the seconds of one decoding step for all completions of a prompt, at half the completion length. */
+    private static double secondsPerToken(
+            KernelLibrary library, RunSpec.Training run, LayerType type, int layers, int vocab) throws IOException {
+        ParameterTable table =
+                ParameterTable.of(LayerSamples.ofType(run.model().spec().base(), type, layers, vocab));
         boolean cuda = run.train().device() == TrainSpec.Device.CUDA;
         FlatVectors initial =
                 cuda ? TrainingRate.weights(table, run.train().precision()) : FlatVectors.initial(table, SEED);
@@ -98,7 +114,9 @@ final class GenerationProbe {
                         new VectorDecoder(model, 0), run.objective().grpo(), prompts);
             }
         }
-        try (SteelDecoder decoder = new SteelDecoder(library, table, run.train().precision());
+        int positions = Math.max(run.data().sequenceLength(), MAX_PROMPT_TOKENS + LONG_RUN_TOKENS);
+        try (SteelDecoder decoder =
+                        new SteelDecoder(library, table, run.train().precision(), Arithmetic.NEWEST, positions);
                 DeviceVectors weights = decoder.bind(initial)) {
             return secondsPerToken(
                     new TorchDecoder(decoder, weights, 0), run.objective().grpo(), prompts);

@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToDoubleFunction;
@@ -12,8 +14,10 @@ import java.util.stream.Stream;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.RankPlan;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
@@ -157,33 +161,44 @@ public final class ThroughputProbe {
     }
 
     private static Times measure(RunSpec.Training run, BenchmarkShape shape) throws IOException, InterruptedException {
+        ModelSpec model = run.model().spec();
+        LayerType common = LayerSamples.commonestType(model);
+        ModelSpec oneLayer = LayerSamples.ofType(model, common, 1, shape.smallVocab());
+        int layers = deepProbeLayers(model);
         try (KernelLibrary library = KernelLibrary.open()) {
-            int layers = deepProbeLayers(run.model().spec());
-            double oneLayerSeconds = seconds(library, run, shape, 1, shape.smallVocab(), 1);
-            double deepSeconds = seconds(library, run, shape, layers, shape.smallVocab(), 1);
-            return new Times(
+            double oneLayerSeconds = seconds(library, run, shape, oneLayer, 1);
+            double deepSeconds =
+                    seconds(library, run, shape, LayerSamples.ofType(model, common, layers, shape.smallVocab()), 1);
+            Times times = new Times(
                     oneLayerSeconds,
                     oneLayerSeconds + (deepSeconds - oneLayerSeconds) / (layers - 1),
-                    seconds(library, run, shape, 1, shape.largeVocab(), 1),
-                    seconds(library, run, shape, 1, shape.smallVocab(), 2));
+                    seconds(library, run, shape, LayerSamples.ofType(model, common, 1, shape.largeVocab()), 1),
+                    seconds(library, run, shape, oneLayer, 2));
+            Map<LayerType, Double> extraSeconds = new EnumMap<>(Map.of(common, 0.0));
+            for (LayerType type : LayerSamples.counts(model).keySet()) {
+                if (type != common) {
+                    ModelSpec other = LayerSamples.ofType(model, type, 1, shape.smallVocab());
+                    extraSeconds.put(type, seconds(library, run, shape, other, 1) - oneLayerSeconds);
+                }
+            }
+            return times.withSlowerLayers(LayerSamples.mean(model, extraSeconds::get));
         }
     }
 
     private static int deepProbeLayers(ModelSpec model) {
-        long affordableLayers = 1
-                + MAX_LAYER_PARAMETERS
-                        / ParameterTable.of(model.base().withSize(1, 1)).elements();
+        ModelSpec layer = LayerSamples.ofType(model.base(), LayerSamples.commonestType(model), 1, 1);
+        long affordableLayers =
+                1 + MAX_LAYER_PARAMETERS / ParameterTable.of(layer).elements();
         return (int) Math.max(2, Math.min(affordableLayers, Math.min(MAX_LAYERS, model.layers())));
     }
 
     private static double seconds(
-            KernelLibrary library, RunSpec.Training run, BenchmarkShape shape, int layers, int vocab, int leaves)
+            KernelLibrary library, RunSpec.Training run, BenchmarkShape shape, ModelSpec model, int leaves)
             throws IOException, InterruptedException {
-        ModelSpec model = run.model().spec().withSize(layers, vocab);
         TrainSpec train = run.train().withBatch(leaves * shape.sequences(), shape.sequences());
         RunSetup setup = new RunSetup(new RunId("pace"), model, train, shape.length(), "", "", 1, 0);
         SplittableRandom random = new SplittableRandom(SEED);
-        int[] tokens = random.ints((long) shape.sequences() * (shape.length() + 1), 0, vocab)
+        int[] tokens = random.ints((long) shape.sequences() * (shape.length() + 1), 0, model.vocabSize())
                 .toArray();
         RepeatingWeights weights = new RepeatingWeights(ParameterTable.of(model), SEED);
         try (RunDevice device = RunDevice.open(library, setup, weights, BufferSource.PRIVATE, null)) {

@@ -1,0 +1,126 @@
+package org.steelworks.gpu.plan;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.steelworks.core.spec.AttentionSpec;
+import org.steelworks.core.spec.Block;
+import org.steelworks.core.spec.BlockSpec;
+import org.steelworks.core.spec.LoraSpec;
+import org.steelworks.core.spec.ModelSpec;
+
+/**
+ * Estimates the activation memory of the general block, from {@code kernels/block.ts} and {@code kernels/cores.ts}.
+ * Pure.
+ *
+ * @param matmulBytes the element size of the matmul dtype
+ */
+record BlockActivations(ModelSpec model, int matmulBytes) {
+    private static final int FP32 = 4;
+
+    /** The tokens that the delta rule solves together. */
+    private static final int DELTA_CHUNK = 64;
+
+    /** Beyond a window, queries go in groups of a quarter of it. Each group copies the keys that it sees. */
+    private static final int WINDOW_KEY_COPIES = 5;
+
+    /**
+     * The bytes that a layer keeps for each token. A block keeps its input, its core's input, the input of its
+     * post-norm, and the result of each A matrix of LoRA.
+     */
+    long savedBytesPerToken(int layer) {
+        long bytes = 0;
+        for (Block block : Block.of(model, layer)) {
+            long elements = block.inputWidth() + (block.postNorm().isPresent() ? model.hiddenSize() : 0);
+            for (Block.Linear linear : block.linears()) {
+                if (model.hasLora() && model.lora().adapts(LoraSpec.module(layer, linear.name()))) {
+                    elements += model.lora().rank();
+                }
+            }
+            bytes += (long) FP32 * model.hiddenSize() + matmulBytes * elements;
+        }
+        return bytes;
+    }
+
+    /** The largest temporaries of any block's backward pass: one core with its graph, and the frame's gradients. */
+    long backwardBytes(PassShape shape) {
+        long frameBytes = shape.tokens() * model.hiddenSize() * (3L * FP32 + 3L * matmulBytes);
+        long coreBytes = 0;
+        for (int layer = 0; layer < model.layers(); layer++) {
+            for (Block block : Block.of(model, layer)) {
+                long keys = block.core() == Block.Core.ATTENTION ? keyBytes(model.windowOf(layer), shape) : 0;
+                coreBytes = Math.max(coreBytes, shape.tokens() * coreBytesPerToken(block) + keys);
+            }
+        }
+        return frameBytes + coreBytes;
+    }
+
+    /** The largest temporaries of any block's forward pass for each token, without the keys that attention reads. */
+    long forwardBytesPerToken() {
+        // Without a graph and gradients, about half of a core's tensors exist at once.
+        return blocks().stream()
+                        .mapToLong(block -> matmulBytes * block.inputWidth() + coreBytesPerToken(block) / 2)
+                        .max()
+                        .orElseThrow()
+                + 6L * FP32 * model.hiddenSize();
+    }
+
+    /** The number of weights in the linear modules of the largest block. */
+    long maxBlockWeights() {
+        return blocks().stream()
+                .mapToLong(block -> block.linears().stream()
+                        .mapToLong(Block.Linear::weights)
+                        .sum())
+                .max()
+                .orElseThrow();
+    }
+
+    private List<Block> blocks() {
+        return IntStream.range(0, model.layers())
+                .boxed()
+                .flatMap(layer -> Block.of(model, layer).stream())
+                .toList();
+    }
+
+    /** What autograd saves of a core, and the gradients that exist beside it. */
+    private long coreBytesPerToken(Block block) {
+        long width = block.output().inFeatures();
+        long widenedInput = matmulBytes == FP32 ? 0 : block.inputWidth();
+        return switch (block.core()) {
+            // the result, its gradient, and the gradients of both inputs before and after they are joined
+            case GATED_MLP -> 6 * width * matmulBytes;
+            case ATTENTION -> attentionBytesPerToken(block);
+            // the product, its padded copy, the convolution, the result, and their gradients
+            case CONVOLUTION -> FP32 * (widenedInput + 9 * width);
+            case DELTA_RULE -> FP32 * (widenedInput + deltaRuleElements());
+        };
+    }
+
+    private long attentionBytesPerToken(Block block) {
+        AttentionSpec attention = model.attention();
+        long queries = attention.queryWidth();
+        long normElements = attention.qkNorm() ? 2 * (queries + attention.kvWidth()) : 0;
+        boolean gated = block.inputWidth() > queries + 2 * attention.kvWidth();
+        // the queries, the result in two layouts, and the gradients of the result, queries, keys and values
+        return FP32 * normElements + matmulBytes * queries * (gated ? 9 : 7);
+    }
+
+    /** The keys and values for all query heads, and the masks. Each answer has a copy of a shared prompt's keys. */
+    private long keyBytes(int window, PassShape shape) {
+        boolean cuts = window != 0 && shape.length() > window;
+        long visibleKeys = cuts ? Math.min(shape.length(), window + window / 4L) : shape.length() / 2;
+        long keys = (long) shape.rows() * shape.length() * (cuts ? WINDOW_KEY_COPIES : 1);
+        return matmulBytes * (2 * keys * model.attention().queryWidth() + shape.tokens() * visibleKeys);
+    }
+
+    private long deltaRuleElements() {
+        BlockSpec.DeltaRule rule = Objects.requireNonNull(model.blocks().deltaRule());
+        long convolution = 3 * rule.channels();
+        long queriesAndKeys = 5L * rule.valueHeads() * rule.keySize();
+        // the writes, the results, their norm and gate, and the gradients of all chunks
+        long values = 16 * rule.valueWidth();
+        // A chunk has ten square matrices for each head, and the memory with which it starts.
+        long chunks = 10L * DELTA_CHUNK * rule.valueHeads() + rule.keySize() * rule.valueWidth() / DELTA_CHUNK;
+        return convolution + queriesAndKeys + values + chunks;
+    }
+}

@@ -1,0 +1,184 @@
+package org.steelworks.ops.cli.finetune;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.ops.cli.Steel;
+import org.steelworks.ops.testkit.TinyModel;
+
+/** Takes tiny models of the general block through the commands, from a config.json to an export. */
+@Tag("long")
+@Timeout(900)
+class GeneralBlockSystemTest {
+    private static final int STEPS = 8;
+
+    private static final String QWEN3_5 =
+            """
+            "model_type": "qwen3_5_text", "layer_types": ["linear_attention", "linear_attention", "full_attention"],
+            "linear_num_key_heads": 1, "linear_num_value_heads": 2, "linear_key_head_dim": 8, "linear_value_head_dim": 8
+            """;
+
+    private static final String GEMMA3 =
+            """
+            "model_type": "gemma3_text", "sliding_window": 16, "sliding_window_pattern": 3, "query_pre_attn_scalar": 16
+            """;
+
+    private static final String LFM3 =
+            """
+            "model_type": "lfm3", "layer_types": ["conv", "sliding_attention", "full_attention"], "sliding_window": 16
+            """;
+
+    @TempDir
+    private Path folder;
+
+    @BeforeEach
+    void writeData() throws IOException {
+        StringBuilder text = new StringBuilder();
+        StringBuilder examples = new StringBuilder();
+        StringBuilder pairs = new StringBuilder();
+        for (int i = 0; i < 120; i++) {
+            int sum = i % 7 + i % 5;
+            String question = i % 7 + "+" + i % 5;
+            text.append("{\"text\": \"The sum %s is %d, as everybody knows.\"}\n".formatted(question, sum));
+            examples.append("{\"prompt\": \"%s\", \"answer\": \"It is %d\"}\n".formatted(question, sum));
+            pairs.append(
+                    "{\"prompt\": \"%s\", \"chosen\": \"It is %d\", \"rejected\": \"No\"}\n".formatted(question, sum));
+        }
+        Files.writeString(folder.resolve("examples.jsonl"), examples);
+        Files.writeString(folder.resolve("pairs.jsonl"), pairs);
+        Files.writeString(folder.resolve("reward.sh"), "while read -r line; do echo ${#line}; done\n");
+        Path documents = Files.writeString(folder.resolve("text.jsonl"), text);
+        Steel.ok(
+                "pack",
+                "--in",
+                documents,
+                "--tokenizer",
+                TinyModel.tokenizer(),
+                "--block",
+                81,
+                "--out",
+                folder.resolve("shards"));
+    }
+
+    @Test
+    void qwen35GoesThroughEveryKindOfRun() throws IOException {
+        pretrainAndAdapt(QWEN3_5);
+
+        Path dpo = train("dpo", "model: {init: merged}\ndata: {train: [{path: pairs.jsonl}]}");
+        // The first policy is the reference, so both answers have a reward of zero.
+        assertThat(Steel.metric(dpo, 1, "loss")).isCloseTo(Math.log(2), within(1e-15));
+        assertThat(Steel.metric(dpo, STEPS, "loss")).isLessThan(Math.log(2));
+
+        Path grpo = train(
+                "grpo",
+                """
+                model: {init: merged}
+                data: {train: [{path: examples.jsonl}]}
+                grpo: {completions: 3, prompt_tokens: 120, new_tokens: 8, kl: 0.01, reward: {command: [sh, reward.sh]}}
+                """);
+        assertThat(Steel.metric(grpo, 1, "kl")).isZero();
+        assertThat(Steel.metric(grpo, STEPS, "kl")).isPositive();
+        assertPlans("grpo");
+
+        Path scores = folder.resolve("scores");
+        assertThat(Steel.ok(
+                        "eval",
+                        dpo,
+                        "--tasks=examples",
+                        "--data",
+                        folder.resolve("pairs.jsonl"),
+                        "--limit",
+                        4,
+                        "--out",
+                        scores))
+                .contains("preference_acc");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {GEMMA3, LFM3})
+    void aFamilyWithWindowsIsPretrainedAdaptedAndExported(String family) throws IOException {
+        pretrainAndAdapt(family);
+    }
+
+    /** Leaves the adapted model in the folder {@code merged}. */
+    private void pretrainAndAdapt(String family) throws IOException {
+        Files.writeString(
+                folder.resolve("config.json"),
+                """
+                {"vocab_size": 512, "hidden_size": 32, "intermediate_size": 48, "num_hidden_layers": 3, "head_dim": 16,
+                 "num_attention_heads": 2, "num_key_value_heads": 1, "max_position_embeddings": 512, %s}
+                """
+                        .formatted(family));
+        Path pretrained =
+                train("pretrain", "model: {config: config.json}\ndata: {train: [{path: shards}], sequence_length: 80}");
+        // Small initial weights give nearly uniform probabilities.
+        assertThat(Steel.metric(pretrained, 1, "loss")).isCloseTo(Math.log(512), within(0.3));
+        assertLearns(pretrained);
+        Steel.ok("export", pretrained, "--out", folder.resolve("base"));
+
+        Path adapted = train(
+                "sft",
+                """
+                model: {init: base}
+                data: {train: [{path: examples.jsonl}], packing: apart, sequence_length: 256}
+                lora: {rank: 4, targets: all-linear}
+                """);
+        assertLearns(adapted);
+        assertPlans("sft");
+        Path merged = folder.resolve("merged");
+        Steel.ok("export", adapted, "--out", merged);
+        assertThat(generate(merged)).isNotEmpty().isEqualTo(generate(adapted));
+    }
+
+    private Path train(String kind, String keys) throws IOException {
+        Path recipe = Files.writeString(
+                folder.resolve(kind + ".yaml"),
+                """
+                kind: %s
+                %s
+                train:
+                  steps: %d
+                  global_batch: 2
+                  micro_batch: 2
+                  precision: fp32
+                  optimizer: {lr: 1.0e-2}
+                  schedule: {warmup_steps: 0}
+                """
+                        .formatted(kind, keys, STEPS));
+        Steel.ok("train", recipe, "--dir", folder.resolve(kind), "--workers", 1);
+        return folder.resolve(kind);
+    }
+
+    private static void assertLearns(Path run) throws IOException {
+        assertThat(Steel.metric(run, STEPS, "loss")).isLessThan(Steel.metric(run, 1, "loss"));
+    }
+
+    private void assertPlans(String kind) throws IOException {
+        JsonNode plan = Steel.json("plan", folder.resolve(kind + ".yaml"), "--workers", 1, "--json");
+        assertThat(plan.findPath("step_seconds").asDouble()).as("%s", plan).isPositive();
+    }
+
+    /** The prompt is longer than the windows. */
+    private static String generate(Path model) {
+        return Steel.ok(
+                "generate",
+                model,
+                "--prompt",
+                "The sum 3+4 is 7, as",
+                "--greedy",
+                "--ignore-eos",
+                "--max-new-tokens",
+                12);
+    }
+}
