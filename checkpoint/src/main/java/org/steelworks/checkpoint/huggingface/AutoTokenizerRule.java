@@ -45,7 +45,13 @@ public record AutoTokenizerRule(JsonNode config, JsonNode pipeline) {
 
     /** Says how {@code AutoTokenizer} gives other ids than training used, if it does, and how to get the right ones. */
     public Optional<String> caveat(ModelSpec model) {
-        return caveat(ModelFamilies.of(model).modelType());
+        return caveat(model, false);
+    }
+
+    /** @param wrapped whether the export is a multimodal wrapper, whose type is the text model's without its suffix */
+    public Optional<String> caveat(ModelSpec model, boolean wrapped) {
+        String type = ModelFamilies.of(model).modelType();
+        return caveat(wrapped ? type.replaceFirst("_text$", "") : type);
     }
 
     Optional<String> caveat(String type) {
@@ -98,8 +104,8 @@ public record AutoTokenizerRule(JsonNode config, JsonNode pipeline) {
     }
 
     /** Returns the class with which a model card loads the tokenizer. */
-    String loader(ModelSpec model) {
-        if (caveat(model).isEmpty()) {
+    String loader(ModelSpec model, boolean wrapped) {
+        if (caveat(model, wrapped).isEmpty()) {
             return "AutoTokenizer";
         }
         return pipeline.isMissingNode() ? "GPT2TokenizerFast" : PLAIN_CLASS;

@@ -49,7 +49,7 @@ public record ModelCard(String title, List<String> provenance, List<Score> score
         provenance.forEach(line -> text.append("- ").append(line).append('\n'));
         appendArchitecture(text, spec, dtype);
         appendEvaluation(text);
-        appendUsage(text, spec, wrapped ? WRAPPER_LOADER : "AutoModelForCausalLM", tokenizer);
+        appendUsage(text, spec, wrapped, tokenizer);
         return text.toString();
     }
 
@@ -120,16 +120,17 @@ public record ModelCard(String title, List<String> provenance, List<Score> score
         }
     }
 
-    private static void appendUsage(StringBuilder text, ModelSpec spec, String loader, AutoTokenizerRule tokenizer) {
+    private static void appendUsage(StringBuilder text, ModelSpec spec, boolean wrapped, AutoTokenizerRule tokenizer) {
+        String loader = wrapped ? WRAPPER_LOADER : "AutoModelForCausalLM";
         String trust = ModelFamilies.of(spec).needsModellingFile() ? ", trust_remote_code=True" : "";
         text.append("\n## Use\n\n```python\nfrom transformers import " + loader)
-                .append(tokenizer == null ? "" : ", " + tokenizer.loader(spec))
+                .append(tokenizer == null ? "" : ", " + tokenizer.loader(spec, wrapped))
                 .append("\n\nmodel = " + loader + ".from_pretrained(\"PATH\"")
                 .append(trust)
                 .append(")\n");
         if (tokenizer != null) {
             text.append("tokenizer = ")
-                    .append(tokenizer.loader(spec))
+                    .append(tokenizer.loader(spec, wrapped))
                     .append(".from_pretrained(\"PATH\"")
                     .append(trust)
                     .append(")\n");
@@ -137,7 +138,7 @@ public record ModelCard(String title, List<String> provenance, List<Score> score
         text.append("```\n");
         if (tokenizer != null) {
             tokenizer
-                    .caveat(spec)
+                    .caveat(spec, wrapped)
                     .ifPresent(caveat -> text.append("\nNote: ").append(caveat).append(".\n"));
         }
         if (!trust.isEmpty()) {

@@ -60,7 +60,8 @@ class AutoTokenizerRuleTest {
             assertThat(rule.caveat(type)).as(type).isEmpty();
         }
         assertThat(rule.caveat("llama")).get().asString().contains("as GPT-2 does");
-        assertThat(rule.caveat("qwen3_5")).get().asString().contains("as Qwen3.5 does");
+        ModelSpec qwen35 = ModelConfigReader.read("{\"model_type\": \"qwen3_5_text\"}", "config.json");
+        assertThat(rule.caveat(qwen35, true)).get().asString().contains("as Qwen3.5 does");
         assertThat(rule(GPT2, "{'tokenizer_class': 'GemmaTokenizer'}").caveat("gemma3_text"))
                 .get()
                 .asString()

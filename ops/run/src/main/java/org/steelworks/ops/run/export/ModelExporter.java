@@ -15,6 +15,7 @@ import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
+import org.steelworks.checkpoint.huggingface.ModelWrapper;
 import org.steelworks.checkpoint.huggingface.TokenizerFiles;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.device.Trust;
@@ -70,7 +71,7 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Listener
                     : export.export(model.specFor(tokenizerDir), counted(model, 2), target);
             if (tokenizerDir != null) {
                 TokenizerFiles.autoTokenizer(tokenizerDir)
-                        .caveat(model.spec())
+                        .caveat(model.spec(), ModelWrapper.isIn(target))
                         .ifPresent(caveat -> log.accept("warning: " + caveat));
             }
             log.accept("wrote " + report.parameters() + " parameters in "
