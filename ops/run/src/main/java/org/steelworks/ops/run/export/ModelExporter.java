@@ -25,7 +25,6 @@ import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunTokenizer;
-import org.steelworks.ops.run.files.RunWrapper;
 import org.steelworks.ops.run.trust.ModelTrust;
 import org.steelworks.ops.run.trust.TrustText;
 

@@ -28,11 +28,11 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.run.data.RunData;
+import org.steelworks.ops.run.export.RunWrapper;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.InitialModelCopy;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunLicence;
-import org.steelworks.ops.run.files.RunWrapper;
 import org.steelworks.ops.run.files.StartingModel;
 import org.steelworks.ops.run.files.UploadId;
 

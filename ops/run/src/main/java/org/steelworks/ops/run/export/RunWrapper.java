@@ -1,4 +1,4 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.export;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
@@ -16,6 +16,7 @@ import org.steelworks.core.hub.HubCache;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.ops.run.files.FolderRecipe;
 
 /**
  * Finds the multimodal wrapper that a model's training started from. A run has it in its copy of the starting model,
