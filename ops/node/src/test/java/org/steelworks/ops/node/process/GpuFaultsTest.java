@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.tensor.DeviceFault;
 
@@ -74,6 +75,14 @@ class GpuFaultsTest {
     }
 
     private static RunSetup setup(String run, TrainSpec.Device device) {
-        return new RunSetup(new RunId(run), null, TestSettings.on(device), 8, "", "", 1, 0);
+        return new RunSetup(
+                new RunId(run),
+                ModelConfigReader.read("{\"model_type\": \"llama\"}", "config.json"),
+                TestSettings.on(device),
+                8,
+                "",
+                "",
+                1,
+                0);
     }
 }
