@@ -19,7 +19,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
 
 /**
- * What a multimodal folder has around its text model: its configuration, its other tensors and its processor's files.
+ * What a multimodal folder has around its text model: its configuration, its other tensors and its preprocessor's files.
  * An export copies them unchanged. It holds no open file.
  */
 public final class ModelWrapper {
@@ -94,7 +94,7 @@ public final class ModelWrapper {
             Path file = folder.resolve(name);
             if (Files.isRegularFile(file)) {
                 if (Files.size(file) > 16 << 20) {
-                    throw new FormatException(file + " is larger than 16 MiB: save the processor again");
+                    throw new FormatException(file + " is larger than 16 MiB: save the preprocessor again");
                 }
                 files.put(name, Files.readAllBytes(file));
             }
