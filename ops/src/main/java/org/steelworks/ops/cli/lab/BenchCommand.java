@@ -426,6 +426,13 @@ public final class BenchCommand implements Runnable {
                                     "With --model: train a LoRA adapter of this rank instead of all weights. The baseline then needs peft.")
                     int rank,
             @Option(
+                            names = "--seq",
+                            paramLabel = "N",
+                            defaultValue = "0",
+                            description =
+                                    "With --model: train on 2 examples of N tokens per step, instead of 8 short chats.")
+                    int length,
+            @Option(
                             names = "--steps",
                             paramLabel = "N",
                             defaultValue = "2",
@@ -436,6 +443,9 @@ public final class BenchCommand implements Runnable {
         Path steel = BenchRunner.home().resolve("steel");
         if (rank < 0 || (rank > 0 && pretrained == null)) {
             throw new CommandFailure(CommandFailure.USAGE, "--lora takes a positive rank, and needs --model");
+        }
+        if (length != 0 && pretrained == null) {
+            throw new CommandFailure(CommandFailure.USAGE, "--seq needs --model");
         }
         if (pretrained != null) {
             ParseResult parsed = spec.commandLine().getParseResult().subcommand();
@@ -450,6 +460,7 @@ public final class BenchCommand implements Runnable {
                                     steel,
                                     pretrained,
                                     rank,
+                                    length,
                                     threads,
                                     steps,
                                     transformers,

@@ -22,6 +22,7 @@ import java.util.stream.Collectors;
  * @param model a Hugging Face folder
  * @param loraRank the rank of a LoRA adapter on all linear layers, which the baseline trains with peft; 0 trains all
  *     weights
+ * @param length the number of tokens in every example; 0 for short chats of different lengths
  * @param steps the number of timed steps, after one warm-up step
  * @param baseline {@code bench/model_baseline.py}; null for none
  */
@@ -29,14 +30,18 @@ public record ModelTuningBench(
         Path steel,
         Path model,
         int loraRank,
+        int length,
         int threads,
         int steps,
         TorchBaseline baseline,
         int repetitions,
         Consumer<String> progress) {
-    private static final int SEQUENCE_LENGTH = 512;
-    private static final int MICRO_BATCH = 4;
-    private static final int BATCH = 8;
+    private static final int CHAT_LENGTH_LIMIT = 512;
+    private static final int CHATS_PER_MICRO_BATCH = 4;
+    private static final int MICRO_BATCHES = 2;
+    /** Leaves room for a chat template with a system text. */
+    private static final int MIN_LENGTH = 128;
+
     private static final int MIN_WORDS = 40;
     private static final int MAX_WORDS = 200;
     private static final long SEED = 1;
@@ -50,6 +55,18 @@ public record ModelTuningBench(
         if (steps < 1) {
             throw new BenchFailure("--steps " + steps + ": at least one step must be timed");
         }
+        if (length != 0 && length < MIN_LENGTH) {
+            throw new BenchFailure("--seq " + length + ": an example needs at least " + MIN_LENGTH + " tokens");
+        }
+    }
+
+    /** Long examples go one by one, because the baseline keeps all their logits and activations. */
+    private int microBatch() {
+        return length == 0 ? CHATS_PER_MICRO_BATCH : 1;
+    }
+
+    private int batch() {
+        return MICRO_BATCHES * microBatch();
     }
 
     /**
@@ -85,7 +102,7 @@ public record ModelTuningBench(
         });
         List<Sample> theirs = runs.addIf(baseline != null, "transformers", () -> {
             JsonNode measured =
-                    baseline.runSft(model, loraRank, rows, threads, MICRO_BATCH, BATCH, firstLoss[0], folder);
+                    baseline.runSft(model, loraRank, rows, threads, microBatch(), batch(), firstLoss[0], folder);
             double peakMib = measured.path("peak_rss_mb").asDouble();
             return new Sample(tokens / measured.path("seconds").asDouble(), peakMib, peakMib, Double.NaN);
         });
@@ -104,7 +121,7 @@ public record ModelTuningBench(
             report.put("lora_rank", loraRank)
                     .put("trained_parameters", plan.path("trained_parameters").asLong());
         }
-        report.put("examples_per_step", BATCH).put("micro_batch", MICRO_BATCH).put("tokens_per_step", tokens / steps);
+        report.put("examples_per_step", batch()).put("micro_batch", microBatch()).put("tokens_per_step", tokens / steps);
         put(report.putObject("steel"), ours)
                 .put(
                         "all_processes_peak_mib",
@@ -155,12 +172,12 @@ public record ModelTuningBench(
         for (String line : rowsJsonl.lines().toList()) {
             JsonNode row = JSON.readTree(line);
             if (!row.path("held_out").asBoolean()) {
-                tokens += lines.size() < BATCH ? 0 : row.path("ids").size();
+                tokens += lines.size() < batch() ? 0 : row.path("ids").size();
                 lines.add(line);
             }
         }
-        if (lines.size() != BATCH * (steps + 1)) {
-            throw new BenchFailure("the tokenizer of " + model + " needs more than " + SEQUENCE_LENGTH + " tokens for "
+        if (lines.size() != batch() * (steps + 1)) {
+            throw new BenchFailure("the tokenizer of " + model + " needs more than " + CHAT_LENGTH_LIMIT + " tokens for "
                     + MAX_WORDS + " English words: measure another model");
         }
         Files.write(file, lines);
@@ -169,8 +186,8 @@ public record ModelTuningBench(
 
     private Path recipe(Path folder) throws IOException {
         SplittableRandom random = new SplittableRandom(SEED);
-        Files.writeString(folder.resolve("train.jsonl"), examples(random, BATCH * (steps + 1)));
-        Files.writeString(folder.resolve("validation.jsonl"), examples(random, MICRO_BATCH));
+        Files.writeString(folder.resolve("train.jsonl"), examples(random, batch() * (steps + 1)));
+        Files.writeString(folder.resolve("validation.jsonl"), examples(random, microBatch()));
         return Files.writeString(
                 folder.resolve("sft.yaml"),
                 """
@@ -181,6 +198,7 @@ public record ModelTuningBench(
                   train: [{path: train.jsonl}]
                   validation: [{path: validation.jsonl}]
                   sequence_length: %d
+                  too_long: %s
                   order: sequential
                 train:
                   steps: %d
@@ -194,21 +212,26 @@ public record ModelTuningBench(
                         .formatted(
                                 TextNode.valueOf(model.toAbsolutePath().toString()),
                                 loraRank,
-                                SEQUENCE_LENGTH,
+                                length == 0 ? CHAT_LENGTH_LIMIT : length,
+                                length == 0 ? "drop" : "cut",
                                 steps + 1,
-                                BATCH,
-                                MICRO_BATCH,
-                                BATCH / MICRO_BATCH));
+                                batch(),
+                                microBatch(),
+                                MICRO_BATCHES));
     }
 
-    /** Generates random instruction examples as JSON Lines. The instruction takes a quarter of each example's words. */
-    private static String examples(SplittableRandom random, int count) {
+    /**
+     * Generates random instruction examples as JSON Lines. The instruction takes a quarter of a chat's words. With a
+     * {@link #length}, it is one word, and the answer is long enough to be cut.
+     */
+    private String examples(SplittableRandom random, int count) {
         StringBuilder lines = new StringBuilder();
         for (int i = 0; i < count; i++) {
-            int words = random.nextInt(MIN_WORDS, MAX_WORDS);
+            int words = length == 0 ? random.nextInt(MIN_WORDS, MAX_WORDS) : length;
+            int instructionWords = length == 0 ? words / 4 : 1;
             lines.append(JSON.createObjectNode()
-                            .put("instruction", text(random, words / 4))
-                            .put("output", text(random, words - words / 4)))
+                            .put("instruction", text(random, instructionWords))
+                            .put("output", text(random, words - instructionWords)))
                     .append('\n');
         }
         return lines.toString();

@@ -39,7 +39,7 @@ class TuningBenchSystemTest {
     void shouldCompareMeasurementsWithThePlannersEstimates() throws IOException {
         RandomModelExport.write(TINY, dir);
         JsonNode report = new ModelTuningBench(
-                        TestLauncher.write(dir, 0), dir.resolve("model"), 0, 1, 1, null, 1, line -> {})
+                        TestLauncher.write(dir, 0), dir.resolve("model"), 0, 0, 1, 1, null, 1, line -> {})
                 .run(dir);
 
         assertThat(report.at("/steel/tokens_per_second").asDouble()).isPositive();
@@ -48,6 +48,17 @@ class TuningBenchSystemTest {
         assertThat(report.path("plan"))
                 .hasSize(3)
                 .allMatch(figure -> figure.path("ratio").asDouble() > 0);
+    }
+
+    @Test
+    void shouldMeasureLoraOnExamplesOfOneLength() throws IOException {
+        RandomModelExport.write(TINY, dir);
+        JsonNode report = new ModelTuningBench(
+                        TestLauncher.write(dir, 0), dir.resolve("model"), 2, 200, 1, 1, null, 1, line -> {})
+                .run(dir);
+
+        assertThat(report.path("examples_per_step").asInt()).isEqualTo(2);
+        assertThat(report.path("tokens_per_step").asInt()).isEqualTo(400);
     }
 
     @Test
