@@ -42,11 +42,10 @@ def gated_mlp_core(self, z: Tensor, plan: List[int]) -> Tensor:
     return (F.gelu(gate, approximate="tanh") if plan[USES_GELU] == 1 else F.silu(gate)) * up
 
 
-# An fp32 RMSNorm over each run of gain.numel() elements.
+# An fp32 RMSNorm over each run of gain.numel() elements. A run is the last dimension of x, or its last two.
 def grouped_norm(self, x: Tensor, gain: Tensor, factors: Tensor) -> Tensor:
-    groups = x.float().reshape(-1, gain.numel())
-    rstd = torch.rsqrt((groups * groups).mean(-1, keepdim=True) + float(factors[NORM_EPS]))
-    return (groups * rstd * gain).view(x.size())
+    groups = x.float() if x.size(-1) == gain.numel() else x.float().flatten(-2)
+    return (groups * self.rms_rstd(groups, factors[NORM_EPS]) * gain).view(x.size())
 
 
 # Applies RoPE to the first cos.size(-1) elements of each head.
@@ -54,7 +53,7 @@ def rotated(self, x_BSHE: Tensor, cos: Tensor, sin: Tensor) -> Tensor:
     half = cos.size(-1) // 2
     x1, x2, rest = x_BSHE.split_with_sizes([half, half, x_BSHE.size(-1) - 2 * half], dim=-1)
     c, s = cos.narrow(-1, 0, half).unsqueeze(-2), sin.narrow(-1, 0, half).unsqueeze(-2)
-    return torch.cat([torch.addcmul(x1 * c, x2, s, value=-1.0), torch.addcmul(x2 * c, x1, s), rest], dim=-1)
+    return torch.cat([torch.addcmul(x1 * c, x2, -s), torch.addcmul(x2 * c, x1, s), rest], dim=-1)
 
 
 # Returns queries [B, S, H, E], keys and values [B, S, K, E], and the gate of the output, which may be empty.
