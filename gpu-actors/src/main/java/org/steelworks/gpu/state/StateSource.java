@@ -33,4 +33,9 @@ public interface StateSource {
     default StateSource frozenBaseSource() throws IOException {
         throw new IOException("the run has no base model");
     }
+
+    /** Returns the source whose initial weights are those of the run's teacher. */
+    default StateSource teacherSource() throws IOException {
+        throw new IOException("the run has no teacher");
+    }
 }

@@ -27,4 +27,9 @@ record ProgressReportingSource(StateSource source) implements StateSource {
     public StateSource frozenBaseSource() throws IOException {
         return new ProgressReportingSource(source.frozenBaseSource());
     }
+
+    @Override
+    public StateSource teacherSource() throws IOException {
+        return new ProgressReportingSource(source.teacherSource());
+    }
 }

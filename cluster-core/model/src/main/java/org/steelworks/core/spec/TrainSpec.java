@@ -2,6 +2,7 @@ package org.steelworks.core.spec;
 
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.steelworks.core.tensor.DType;
 
@@ -132,8 +133,17 @@ public record TrainSpec(
         }
     }
 
-    /** Options of the loss. */
-    public record Loss(Normalize normalize, double zLoss, double labelSmoothing, double logitScale) {
+    /**
+     * Options of the loss.
+     *
+     * @param distill null if the run has no teacher
+     */
+    public record Loss(
+            Normalize normalize, double zLoss, double labelSmoothing, double logitScale, DistillSpec distill) {
+        public Loss(Normalize normalize, double zLoss, double labelSmoothing, double logitScale) {
+            this(normalize, zLoss, labelSmoothing, logitScale, null);
+        }
+
         /** Whether the loss is averaged over micro-batches or over tokens. */
         public enum Normalize implements Keyed {
             MICRO_BATCH,
@@ -369,6 +379,11 @@ public record TrainSpec(
                 reduceDtype,
                 validationRule,
                 kernels);
+    }
+
+    /** The settings of distillation, or empty if the run has no teacher. */
+    public Optional<DistillSpec> distill() {
+        return Optional.ofNullable(loss.distill());
     }
 
     /** Whether the run leaves out a sample. */
