@@ -7,6 +7,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.RunTraits;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
@@ -137,18 +138,15 @@ public enum Arithmetic {
      * @param objective null for pretraining
      */
     public Arithmetic forRun(ModelSpec model, ObjectiveSpec objective) {
+        RunKind kind = RunTraits.of(objective).kind();
         return switch (this) {
             case V1 -> V1;
-            case V2 -> objective != null && objective.kind() != RunKind.SFT ? V2 : V1;
-            case V3 ->
-                objective != null && objective.kind() == RunKind.SFT && !V2.skipsMaskedLogits(model)
-                        ? V3
-                        : V2.forRun(model, objective);
-            case V4 -> objective != null && objective.kind() == RunKind.SFT ? V4 : V3.forRun(model, objective);
+            case V2 -> kind.comparesAnswers() ? V2 : V1;
+            case V3 -> kind.imitatesAnswers() && !V2.skipsMaskedLogits(model) ? V3 : V2.forRun(model, objective);
+            case V4 -> kind.imitatesAnswers() ? V4 : V3.forRun(model, objective);
             case V5 -> V5;
-            case V6 -> objective != null && objective.kind() == RunKind.GRPO ? V6 : V5;
-            case V6_LIBTORCH ->
-                objective != null && objective.kind() == RunKind.GRPO ? V6_LIBTORCH : V4.forRun(model, objective);
+            case V6 -> kind.hasRewards() ? V6 : V5;
+            case V6_LIBTORCH -> kind.hasRewards() ? V6_LIBTORCH : V4.forRun(model, objective);
         };
     }
 

@@ -6,6 +6,7 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunTraits;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
@@ -146,9 +147,13 @@ public record RunSetup(
                 : withArithmetic(Arithmetic.of(fingerprint)).withKernels(fingerprint.kernelSet());
     }
 
+    public RunTraits traits() {
+        return RunTraits.of(objective);
+    }
+
     /** Whether every worker needs the initial weights at each step, as a reference model or as LoRA's frozen base. */
     public boolean needsInitialWeights() {
-        return (objective != null && objective.needsReferenceModel()) || model.hasLora();
+        return traits().needsReferenceModel() || model.hasLora();
     }
 
     /** Returns the number of elements in one sample. */

@@ -20,7 +20,6 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.PendingRollback;
-import org.steelworks.core.spec.ObjectiveSpec;
 
 /**
  * Connects a run to the cluster's record of devices. It keeps the run's {@link DeviceHistory}, reports audits and findings to
@@ -178,10 +177,7 @@ final class RunDevices {
     }
 
     private boolean runsRewardProgram() {
-        ObjectiveSpec objective = assignment.setup().objective();
-        return objective != null
-                && objective.method() instanceof ObjectiveSpec.Grpo grpo
-                && !grpo.command().isEmpty();
+        return assignment.setup().traits().runsRewardProgram();
     }
 
     private void report(Finding finding) {

@@ -5,7 +5,6 @@ import java.nio.ByteOrder;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
@@ -111,7 +110,7 @@ public final class ModelProbe implements AutoCloseable {
                         ? decoder.bindWithoutLoading(gradient)
                         : decoder.deviceOnlyGradient()) {
             SectionListener copyToHost = section -> gradBuffers.store(section, gradient);
-            if (objective.kind() == RunKind.SFT) {
+            if (objective.kind().hasCrossEntropyLoss()) {
                 logProbs = rows.sequenceLogProbs(decoder.tokenScores(rows.batch(), deviceWeights, cancelled));
                 CausalLmLoss mean = CausalLmLoss.plain(MicroBatch.IGNORE_INDEX);
                 GradientTarget target = new GradientTarget(gradBuffers, false, 1);

@@ -47,18 +47,18 @@ public record UpdateRows(MicroBatch batch, int[] order, double[] advantages, flo
         }
         BatchInputs inputs =
                 new BatchInputs(tensors, Math.toIntExact(shape.extent(0)), Math.toIntExact(shape.extent(1)));
-        if (kind == RunKind.DPO && inputs.rows % 2 != 0) {
+        if (kind.hasPairs() && inputs.rows % 2 != 0) {
             throw new IllegalArgumentException("tensor " + IDS + " has " + inputs.rows
                     + " rows; pairs need an even number: first all chosen answers, then the rejected ones");
         }
         int[] order = IntStream.range(0, inputs.rows)
-                .map(row -> kind == RunKind.DPO ? row / 2 + row % 2 * (inputs.rows / 2) : row)
+                .map(row -> kind.hasPairs() ? row / 2 + row % 2 * (inputs.rows / 2) : row)
                 .toArray();
-        UpdateRows rows = kind == RunKind.GRPO ? inputs.fromRollouts(order) : inputs.fromLabels(order);
-        return kind == RunKind.SFT
+        UpdateRows rows = kind.hasRewards() ? inputs.fromRollouts(order) : inputs.fromLabels(order);
+        return kind.hasCrossEntropyLoss()
                 ? rows
                 : new UpdateRows(
-                        rows.batch.withGroupSize(kind == RunKind.DPO ? 2 : inputs.rows),
+                        rows.batch.withGroupSize(kind.hasPairs() ? 2 : inputs.rows),
                         order,
                         rows.advantages,
                         rows.oldLogProbs);

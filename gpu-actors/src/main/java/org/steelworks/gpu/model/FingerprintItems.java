@@ -1,15 +1,17 @@
 package org.steelworks.gpu.model;
 
+import java.util.List;
 import java.util.Map;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.OptimizerName;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.kernel.source.KernelEquivalences;
-import org.steelworks.gpu.optim.Muon;
+import org.steelworks.gpu.optim.Optimizer;
 import org.steelworks.gpu.reduce.GradientMean;
 import org.steelworks.gpu.tensor.Placement;
 
@@ -46,8 +48,10 @@ public final class FingerprintItems {
             items.put(Fingerprint.KERNEL_SET, library.set().key());
         }
         library.fused().ifPresent(source -> items.put("kernels.source", source.digest()));
-        if (train.optimizer().muon() != null) {
-            items.put("kernels.muon", equivalences.name(library.source(), Muon.KERNELS));
+        OptimizerName optimizer = train.optimizer().name();
+        List<String> optimizerKernels = Optimizer.ownKernels(optimizer);
+        if (!optimizerKernels.isEmpty()) {
+            items.put("kernels." + optimizer.key(), equivalences.name(library.source(), optimizerKernels));
         }
         arithmetic.recordIn(items);
         items.put("head.chunk_rows", Integer.toString(Head.chunkRows(model.vocabSize(), library, train.precision())));

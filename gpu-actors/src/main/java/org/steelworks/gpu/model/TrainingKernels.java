@@ -6,6 +6,7 @@ import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunTraits;
 
 /** Lists the kernels that a run's training and validation steps depend on. */
 public final class TrainingKernels {
@@ -48,9 +49,10 @@ public final class TrainingKernels {
                 DecoderLayer.dense(model)
                         ? List.of("dense_forward", "dense_backward")
                         : List.of("mixture_matrices", "mixture_forward", "mixture_backward"));
-        if (objective != null) {
+        RunKind kind = RunTraits.of(objective).kind();
+        if (kind.isFineTuning()) {
             kernels.addAll(
-                    switch (objective.kind()) {
+                    switch (kind) {
                         case DPO -> List.of("apart_forward", "apart_backward", "head_seen", "head_weighted");
                         // GRPO also uses the generation kernels for its rollouts
                         case GRPO ->
@@ -64,7 +66,7 @@ public final class TrainingKernels {
                         default -> List.of("apart_forward", "apart_backward");
                     });
         }
-        if (objective != null && objective.kind() == RunKind.SFT && arithmetic.skipsMaskedLogits(model)) {
+        if (kind.imitatesAnswers() && arithmetic.skipsMaskedLogits(model)) {
             kernels.addAll(List.of("take_rows", "take_rows_backward"));
         }
         if (arithmetic.sharesPrompts()) {

@@ -7,14 +7,15 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.reward.AnswerDigest;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunTraits;
 
 /** Derives a step's objective-specific metrics from the objective's sums. */
 public final class ObjectiveMetrics {
     private ObjectiveMetrics() {}
 
-    /** Returns the digest of a step's answers and rewards, or null if the run generates none. */
+    /** Returns the digest of a step's answers and rewards, or null if the run has no rewards. */
     public static Digest128 answerDigest(ObjectiveSpec objective, List<Double> sums) {
-        if (objective == null || objective.kind() != RunKind.GRPO || sums.isEmpty()) {
+        if (!RunTraits.of(objective).kind().hasRewards() || sums.isEmpty()) {
             return null;
         }
         int first = GrpoLoss.Metric.DIGEST.ordinal();
@@ -29,13 +30,14 @@ public final class ObjectiveMetrics {
      */
     public static Map<String, Double> of(ObjectiveSpec objective, List<Double> sums) {
         Map<String, Double> metrics = new LinkedHashMap<>();
-        if (objective == null || sums.isEmpty()) {
+        if (sums.isEmpty()) {
             return metrics;
         }
-        if (objective.kind() == RunKind.SFT) {
+        RunKind kind = RunTraits.of(objective).kind();
+        if (kind.imitatesAnswers()) {
             metrics.put("learnt_tokens", sums.get(0));
         }
-        if (objective.kind() == RunKind.DPO) {
+        if (kind.hasPairs()) {
             double pairs = sums.get(DpoLoss.Metric.PAIRS.ordinal());
             double chosen = sums.get(DpoLoss.Metric.REWARD_CHOSEN.ordinal()) / pairs;
             double rejected = sums.get(DpoLoss.Metric.REWARD_REJECTED.ordinal()) / pairs;
@@ -46,7 +48,7 @@ public final class ObjectiveMetrics {
             metrics.put("logp_chosen", sums.get(DpoLoss.Metric.LOGP_CHOSEN.ordinal()) / pairs);
             metrics.put("logp_rejected", sums.get(DpoLoss.Metric.LOGP_REJECTED.ordinal()) / pairs);
         }
-        if (objective.kind() == RunKind.GRPO) {
+        if (kind.hasRewards()) {
             double completionCount = sums.get(GrpoLoss.Metric.ANSWERS.ordinal());
             double prompts = sums.get(GrpoLoss.Metric.PROMPTS.ordinal());
             double tokens = sums.get(GrpoLoss.Metric.TOKENS.ordinal());

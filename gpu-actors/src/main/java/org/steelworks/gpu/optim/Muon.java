@@ -1,8 +1,10 @@
 package org.steelworks.gpu.optim;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.spec.MuonSpec;
@@ -19,20 +21,21 @@ import org.steelworks.gpu.tensor.TensorScope;
 
 /**
  * Muon's update of the matrices of the decoder layers. The Newton-Schulz iteration runs on the run's device, and
- * everything else on the host. Device thread only.
+ * everything else on the host. {@link AdamW} updates the other parameters. Device thread only.
  */
-public final class Muon {
+public final class Muon implements UpdateRule {
 
     /** The top-level kernels that Muon adds to a run. */
     public static final List<String> KERNELS = List.of("muon_direction", "muon_orthogonalize", "muon_update");
 
     /** A range of a bucket with whole matrices of one shape, or with a part of one matrix. */
-    record Piece(Optimizer.BucketState state, UpdatePlan.Range range) {}
+    private record Piece(Optimizer.BucketState state, UpdatePlan.Range range) {}
 
     private final KernelLibrary host;
     private final KernelLibrary compute;
     private final DeviceMemory memory;
     private final HostUpdate hostUpdate;
+    private final AdamW adamW;
     private final MuonSpec spec;
     private final boolean iteratesInBf16;
 
@@ -46,13 +49,37 @@ public final class Muon {
         this.compute = compute;
         this.memory = host.memory();
         this.hostUpdate = hostUpdate;
+        this.adamW = new AdamW(hostUpdate);
         this.spec = spec;
         this.iteratesInBf16 =
                 compute.memory().placement() == Placement.CUDA && precision == TrainSpec.Precision.BF16_MIXED;
     }
 
+    @Override
+    public long update(int[] unit, IntFunction<Optimizer.BucketState> states, Optimizer.Step step, UpdatePlan plan) {
+        long traffic = 0;
+        List<Piece> matrixPieces = new ArrayList<>();
+        for (int bucket : unit) {
+            Optimizer.BucketState state = states.apply(bucket);
+            for (UpdatePlan.Range range : plan.ranges(bucket)) {
+                if (range.matrix() == null) {
+                    traffic += adamW.updateRange(state, range, step);
+                } else {
+                    matrixPieces.add(new Piece(state, range));
+                }
+            }
+        }
+        // Several buckets hold the pieces of one matrix. In a single bucket, each range holds whole matrices.
+        if (unit.length > 1) {
+            updateMatrices(matrixPieces, step);
+        } else {
+            matrixPieces.forEach(piece -> updateMatrices(List.of(piece), step));
+        }
+        return traffic;
+    }
+
     /** Updates pieces that together form whole matrices. */
-    void update(List<Piece> pieces, Optimizer.Step step) {
+    private void updateMatrices(List<Piece> pieces, Optimizer.Step step) {
         UpdatePlan.Range first = pieces.get(0).range;
         Shape shape = first.matrix();
         double rate = step.learningRate() * first.lrScale();
@@ -71,7 +98,8 @@ public final class Muon {
         }
     }
 
-    List<Digest128> probe(UpdatePlan plan, int count) {
+    @Override
+    public List<Digest128> probe(UpdatePlan plan, int count) {
         return IntStream.range(0, count)
                 .mapToObj(seed -> Digest128.combine(plan.muonInputs().stream()
                         .map(input -> probeInput(input, seed))

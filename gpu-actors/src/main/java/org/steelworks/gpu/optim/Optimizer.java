@@ -1,11 +1,11 @@
 package org.steelworks.gpu.optim;
 
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.spec.OptimizerName;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.state.RunMemory;
@@ -62,8 +62,7 @@ public final class Optimizer implements AutoCloseable {
     public record Step(double learningRate, float clipFactor, long appliedSteps) {}
 
     private final HostUpdate update;
-    /** Null for AdamW. */
-    private final Muon muon;
+    private final UpdateRule rule;
 
     /**
      * @param host the CPU kernels. The update uses their number of threads.
@@ -76,11 +75,22 @@ public final class Optimizer implements AutoCloseable {
             TrainSpec.Precision precision,
             Arithmetic arithmetic) {
         this.update = arithmetic.updatesExactly() ? new ExactUpdate(host, spec) : new LibtorchUpdate(host, spec);
-        this.muon = spec.muon() == null ? null : new Muon(host, compute, update, spec.muon(), precision);
+        this.rule = switch (spec.name()) {
+            case ADAMW -> new AdamW(update);
+            case MUON -> new Muon(host, compute, update, spec.muon(), precision);
+        };
         if (arithmetic.updatesExactly() && compute.memory().placement() == Placement.CUDA) {
             // A GPU waits for the update from the first step on.
             AdamWChoice.warmUp();
         }
+    }
+
+    /** Returns the top-level kernels that an optimizer adds to a run's fingerprint. */
+    public static List<String> ownKernels(OptimizerName name) {
+        return switch (name) {
+            case ADAMW -> List.of();
+            case MUON -> Muon.KERNELS;
+        };
     }
 
     /**
@@ -90,31 +100,12 @@ public final class Optimizer implements AutoCloseable {
      * @return the bytes that AdamW read and wrote
      */
     public long update(int[] unit, IntFunction<BucketState> states, Step step, UpdatePlan plan) {
-        long traffic = 0;
-        List<Muon.Piece> matrixPieces = new ArrayList<>();
-        for (int bucket : unit) {
-            BucketState state = states.apply(bucket);
-            for (UpdatePlan.Range range : plan.ranges(bucket)) {
-                if (range.matrix() == null) {
-                    update.adamW(state, range, step);
-                    traffic += (long) range.length() * update.trafficPerElement(state, step);
-                } else {
-                    matrixPieces.add(new Muon.Piece(state, range));
-                }
-            }
-        }
-        // Several buckets hold the pieces of one matrix. In a single bucket, each range holds whole matrices.
-        if (unit.length > 1) {
-            muon.update(matrixPieces, step);
-        } else {
-            matrixPieces.forEach(piece -> muon.update(List.of(piece), step));
-        }
-        return traffic;
+        return rule.update(unit, states, step, plan);
     }
 
     /** Runs the optimizer's device code on {@code count} fixed inputs, and digests each result. Empty if it has none. */
     public List<Digest128> probe(UpdatePlan plan, int count) {
-        return muon == null ? List.of() : muon.probe(plan, count);
+        return rule.probe(plan, count);
     }
 
     @Override

@@ -27,7 +27,7 @@ public final class UpdatePlan {
      * Elements {@code [from, from + length)} of a bucket.
      *
      * @param lrScale the factor on the learning rate
-     * @param matrix the shape of each matrix if Muon updates the range, otherwise null
+     * @param matrix the shape of each matrix if the optimizer updates them as wholes, otherwise null
      */
     public record Range(int from, int length, double weightDecay, double lrScale, Shape matrix) {
         /** Creates a range for AdamW at the scheduled learning rate. */
@@ -66,7 +66,7 @@ public final class UpdatePlan {
                 long to = Math.min(bucket.length(), piece.offset() + piece.length() - bucket.offset());
                 if (piece.vector() == bucket.vector() && from < to) {
                     Parameter parameter = piece.parameter();
-                    boolean usesMuon = optimizer.muon() != null && table.isLayerMatrix(parameter);
+                    boolean isWholeMatrix = optimizer.name().updatesWholeMatrices() && table.isLayerMatrix(parameter);
                     append(
                             ranges,
                             new Range(
@@ -74,7 +74,7 @@ public final class UpdatePlan {
                                     (int) (to - from),
                                     optimizer.weightDecayOf(parameter.name()),
                                     optimizer.lrScaleOf(parameter.name()),
-                                    usesMuon ? parameter.shape() : null));
+                                    isWholeMatrix ? parameter.shape() : null));
                 }
             }
             all.add(List.copyOf(ranges));

@@ -16,15 +16,21 @@ record MuonPlan(double flops, long deviceBytes, long hostBytes) {
     private static final int MAX_GRAM_ITERATIONS = 5;
 
     static MuonPlan of(ParameterTable table, TrainSpec train) {
-        MuonSpec muon = train.optimizer().muon();
+        return switch (train.optimizer().name()) {
+            case ADAMW -> new MuonPlan(0, 0, 0);
+            case MUON -> of(table, train.optimizer().muon(), train.device());
+        };
+    }
+
+    private static MuonPlan of(ParameterTable table, MuonSpec muon, TrainSpec.Device device) {
         double flops = 0;
         long deviceElements = 0;
         long hostElements = 0;
         for (Parameter parameter : table.parameters()) {
-            if (muon != null && table.isLayerMatrix(parameter)) {
+            if (table.isLayerMatrix(parameter)) {
                 long side =
                         Math.min(parameter.shape().extent(0), parameter.shape().extent(1));
-                flops += flops(side, parameter.length() / side, muon.nsSteps(), train.device());
+                flops += flops(side, parameter.length() / side, muon.nsSteps(), device);
                 // The matrix exists as pieces, joined, and before and after an iteration, beside four square matrices.
                 deviceElements = Math.max(deviceElements, 4 * (parameter.length() + side * side));
                 hostElements = Math.max(hostElements, 3 * parameter.length());

@@ -2,7 +2,6 @@ package org.steelworks.gpu.plan;
 
 import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.ParameterTable;
-import org.steelworks.core.spec.OptimizerName;
 import org.steelworks.core.spec.TrainSpec;
 
 /** Decides whether a run's update overlaps the first forward pass of the next step, and estimates the time saved. */
@@ -14,7 +13,8 @@ public final class OverlapRule {
      * device thread.
      */
     public static boolean overlapsUpdates(TrainSpec train) {
-        return train.device() != TrainSpec.Device.CPU && train.optimizer().name() == OptimizerName.ADAMW;
+        return train.device() != TrainSpec.Device.CPU
+                && !train.optimizer().name().usesDevice();
     }
 
     /**

@@ -5,7 +5,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.model.VectorKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunTraits;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
@@ -35,8 +35,9 @@ public record PassShape(
      * @param length the sequence length
      */
     public static PassShape of(ModelSpec model, TrainSpec train, ObjectiveSpec objective, int length) {
-        boolean hasReference = objective != null && objective.needsReferenceModel();
-        if (objective != null && objective.kind() == RunKind.GRPO) {
+        RunTraits traits = RunTraits.of(objective);
+        boolean hasReference = traits.needsReferenceModel();
+        if (traits.kind().readsPromptsOnly()) {
             ObjectiveSpec.Grpo grpo = objective.grpo();
             int rows = grpo.completions();
             long answerTokens = (long) rows * grpo.newTokens();
@@ -48,9 +49,7 @@ public record PassShape(
         }
         // With precomputed reference log-probabilities, each pass has one pair. Assume no saving from its shared
         // prompt, which may be short.
-        int rows = objective == null || objective.kind() != RunKind.DPO
-                ? train.microBatch()
-                : hasReference ? 2 * train.microBatch() : 2;
+        int rows = !traits.kind().hasPairs() ? train.microBatch() : hasReference ? 2 * train.microBatch() : 2;
         return new PassShape(rows, length, (long) rows * length, (long) rows * length, false, hasReference, 0);
     }
 

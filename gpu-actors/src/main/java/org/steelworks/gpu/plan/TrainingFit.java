@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunTraits;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
@@ -51,7 +51,7 @@ public record TrainingFit(
      */
     public Optional<String> rejectionReason(GpuBudget gpu, int knownLength) {
         // The LM head may skip prompt tokens.
-        DevicePlan plan = objective == null ? plan(length, headChunkRows) : plan(knownLength, 1);
+        DevicePlan plan = traits().kind().isFineTuning() ? plan(knownLength, 1) : plan(length, headChunkRows);
         double minBytes = plan.weights()
                 + plan.gradients()
                 + (1 - MAX_RELATIVE_ERROR) * minActivationFraction() * plan.activations();
@@ -59,14 +59,15 @@ public record TrainingFit(
     }
 
     /**
-     * The fraction of the activations that is certainly needed. GRPO answers may end at once, and the rows of a DPO
+     * The fraction of the activations that is certainly needed. Rollouts may end at once, and the rows of a DPO
      * pair may share nearly all tokens.
      */
     private double minActivationFraction() {
-        if (objective == null) {
-            return 1;
-        }
-        return objective.kind() == RunKind.GRPO ? 0 : 1.0 / objective.sequencesPerSample();
+        return traits().hasRollouts() ? 0 : 1.0 / traits().sequencesPerSample();
+    }
+
+    private RunTraits traits() {
+        return RunTraits.of(objective);
     }
 
     private DevicePlan plan(int positions, int logitRows) {
@@ -102,8 +103,7 @@ public record TrainingFit(
         String extraAdvice = changes.isEmpty() ? "" : ", and set " + String.join(", ", changes);
         DevicePlan plan = with(minMemorySpec, length).plan(length, headChunkRows);
         if (plan.weights() + plan.gradients() < gpu.usableBytes()
-                && objective != null
-                && objective.kind() == RunKind.GRPO) {
+                && traits().kind().readsPromptsOnly()) {
             return "lower grpo.completions or grpo.new_tokens" + extraAdvice;
         }
         for (int shorter = length / 2; shorter > 0; shorter /= 2) {
@@ -111,7 +111,7 @@ public record TrainingFit(
                 return "lower data.sequence_length to " + shorter + extraAdvice;
             }
         }
-        boolean loraHelps = objective != null
+        boolean loraHelps = traits().kind().isFineTuning()
                 && !table.spec().hasLora()
                 && PassShape.computeWeightBytes(table, minMemorySpec.precision()) < gpu.usableBytes();
         return loraHelps ? "train a LoRA adapter with lora.rank=16" + extraAdvice : null;

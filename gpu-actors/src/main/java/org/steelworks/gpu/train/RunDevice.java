@@ -208,7 +208,7 @@ public final class RunDevice implements AutoCloseable {
         this.source = source;
         this.validationSequences = train.microBatch();
         this.ignoreIndex = train.ignoreIndex();
-        this.hasLossMask = setup.objective() != null;
+        this.hasLossMask = setup.traits().kind().isFineTuning();
         boolean weighsTargets = !hasLossMask && train.validationRule() == TrainSpec.ValidationRule.SPREAD;
         this.weightedSamples = weighsTargets ? setup.validationSamples() : 0;
         this.validationLoss =
@@ -264,7 +264,7 @@ public final class RunDevice implements AutoCloseable {
         if (setup.objective() == null) {
             return nextToken.get();
         }
-        Supplier<DeviceVectors> referenceWeights = setup.objective().needsReferenceModel() ? reference::weights : null;
+        Supplier<DeviceVectors> referenceWeights = setup.traits().needsReferenceModel() ? reference::weights : null;
         return setup.objective()
                 .method()
                 .match(

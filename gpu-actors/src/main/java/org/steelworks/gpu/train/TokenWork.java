@@ -21,7 +21,7 @@ record TokenWork(SteelDecoder decoder, RunSetup setup, CausalLmLoss loss) implem
             SectionListener listener,
             BooleanSupplier cancelled) {
         int batch = sampleIndices.length;
-        boolean isSft = setup.objective() != null;
+        boolean isSft = setup.traits().kind().isFineTuning();
         MicroBatch rows = isSft
                 ? MicroBatch.ofExamples(samples, batch)
                 : MicroBatch.ofBlocks(samples, batch, setup.sequenceLength());

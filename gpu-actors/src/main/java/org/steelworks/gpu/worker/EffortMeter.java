@@ -5,7 +5,6 @@ import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.example.PromptSample;
 import org.steelworks.core.generation.LeafEffort;
 import org.steelworks.core.protocol.RunSetup;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.gpu.kernel.DeviceProgress;
 
 /** Measures the {@link LeafEffort} of one step, from its creation on. Device thread only. */
@@ -23,7 +22,7 @@ final class EffortMeter {
     EffortMeter(DeviceProgress progress, RunSetup setup) {
         this.progress = progress;
         this.sampleLength = setup.sampleLength();
-        this.hasPrompts = setup.objective() != null && setup.objective().kind() == RunKind.GRPO;
+        this.hasPrompts = setup.traits().kind().readsPromptsOnly();
         this.callsBefore = progress.completedUnits();
     }
 

@@ -169,7 +169,7 @@ public class GrpoGoldenTest {
                     setup,
                     null,
                     new RecordedRewards(),
-                    setup.objective().needsReferenceModel() ? () -> reference : null,
+                    setup.traits().needsReferenceModel() ? () -> reference : null,
                     AnswerListener.NONE,
                     new AtomicLong());
             MicroBatchLoss loss = work.trainOn(

@@ -99,6 +99,34 @@ class SourceLayoutTest {
         }
     }
 
+    @Test
+    void shouldAskQuestionsInsteadOfComparingFineTuningKinds() throws IOException {
+        String kind = "RunKind\\.(SFT|DPO|GRPO)\\b";
+        assertThat(filesWith(
+                        "([=!]=|equals\\()\\s*" + kind + "|" + kind + "\\s*([=!]=|\\.equals)|import static .*" + kind))
+                .as("files that compare a kind instead of asking RunKind or RunTraits")
+                .isEmpty();
+    }
+
+    @Test
+    void shouldNotSelectTheOptimizerByItsSettings() throws IOException {
+        // The stored settings have no name, so TrainSpec derives it.
+        assertThat(filesWith("\\bmuon(\\(\\))?\\s*[=!]=\\s*null"))
+                .as("files that test Muon's settings instead of asking OptimizerName")
+                .containsExactly("TrainSpec.java");
+    }
+
+    private List<String> filesWith(String regex) throws IOException {
+        Pattern pattern = Pattern.compile(regex);
+        List<String> names = new ArrayList<>();
+        for (Path file : sources) {
+            if (pattern.matcher(Files.readString(file)).find()) {
+                names.add(file.getFileName().toString());
+            }
+        }
+        return names;
+    }
+
     private Map<Path, Long> filesPerPackage() {
         return sources.stream().collect(Collectors.groupingBy(Path::getParent, Collectors.counting()));
     }

@@ -35,7 +35,7 @@ public final class BucketPlan {
      * @throws IllegalArgumentException if there would be more than {@link #MAX_BUCKETS}
      */
     public static BucketPlan of(ParameterTable table, OptimizerName optimizer) {
-        if (optimizer == OptimizerName.ADAMW) {
+        if (!optimizer.updatesWholeMatrices()) {
             return of(table);
         }
         checkSize(table, optimizer);
@@ -59,7 +59,7 @@ public final class BucketPlan {
     /** Throws {@link IllegalArgumentException} if the model has more than {@link #MAX_BUCKETS}. */
     public static void checkSize(ParameterTable table, OptimizerName optimizer) {
         long count = count(table);
-        if (optimizer == OptimizerName.MUON && count <= MAX_BUCKETS) {
+        if (optimizer.updatesWholeMatrices() && count <= MAX_BUCKETS) {
             count = new MatrixBuckets(table).buckets().size();
         }
         if (count > MAX_BUCKETS) {

@@ -10,6 +10,7 @@ import org.steelworks.core.spec.Keyed;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunTraits;
 import org.steelworks.core.spec.Thinking;
 
 /** Reads and validates a recipe's fine-tuning keys: the data and the objective of SFT, DPO and GRPO. */
@@ -32,7 +33,7 @@ final class FineTuningKeys {
      */
     static void checkModel(RunKind kind, RecipeValues values, ModelSpec spec) {
         boolean mixesPositions = spec.feedForward().mixesPositions();
-        if (mixesPositions && kind == RunKind.GRPO) {
+        if (mixesPositions && RunTraits.of(objective(kind, values)).hasRollouts()) {
             values.addContradiction(
                     "kind",
                     "the model's " + spec.feedForward().kind().key()
@@ -46,9 +47,7 @@ final class FineTuningKeys {
                             + " mixes all tokens of a row, so an example would see its neighbours",
                     "Use packing: none");
         }
-        if (kind == RunKind.DPO
-                && !(boolean) values.get("dpo.keep_reference")
-                && values.text("dpo.reference") != null) {
+        if (kind.hasPairs() && !(boolean) values.get("dpo.keep_reference") && values.text("dpo.reference") != null) {
             values.addContradiction(
                     "dpo.keep_reference",
                     "dpo.reference names another model, but workers on other machines receive only the run's "
@@ -59,7 +58,7 @@ final class FineTuningKeys {
         long length = sequenceLength(kind, values);
         if (length > spec.maxPositions()) {
             values.addContradiction(
-                    kind == RunKind.GRPO ? "grpo.new_tokens" : "data.sequence_length",
+                    kind.readsPromptsOnly() ? "grpo.new_tokens" : "data.sequence_length",
                     "prompt and answer of " + length + " tokens are longer than the model's " + spec.maxPositionsKey()
                             + " " + spec.maxPositions(),
                     "Shorten them");
@@ -67,7 +66,7 @@ final class FineTuningKeys {
     }
 
     static int sequenceLength(RunKind kind, RecipeValues values) {
-        return kind == RunKind.GRPO
+        return kind.readsPromptsOnly()
                 ? Math.addExact(values.getInt("grpo.prompt_tokens"), values.getInt("grpo.new_tokens"))
                 : values.getInt("data.sequence_length");
     }

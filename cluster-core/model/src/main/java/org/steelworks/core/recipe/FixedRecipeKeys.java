@@ -90,7 +90,7 @@ public record FixedRecipeKeys(
         if (!kind.trains()) {
             return new FixedRecipeKeys(values, Map.of(), List.of(), null);
         }
-        List<String> command = kind == RunKind.GRPO ? recipeValues.list(REWARD_COMMAND, String.class) : List.of();
+        List<String> command = kind.hasRewards() ? recipeValues.list(REWARD_COMMAND, String.class) : List.of();
         ChangeableValues changeable = new ChangeableValues(
                 recipeValues.getLong(VALIDATE_EVERY),
                 recipeValues.getInt(VALIDATE_BATCHES),

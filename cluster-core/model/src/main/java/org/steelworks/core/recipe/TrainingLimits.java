@@ -40,7 +40,7 @@ final class TrainingLimits {
     private static void checkBatchSize(RunKind kind, RecipeValues values) {
         long globalBatch = values.getLong(GLOBAL_BATCH_KEY);
         long sequencesPerLeaf = values.getLong("train.micro_batch") * values.getLong("train.accumulate");
-        long sequenceLength = kind == RunKind.GRPO
+        long sequenceLength = kind.readsPromptsOnly()
                 ? values.getLong("grpo.prompt_tokens") + values.getLong("grpo.new_tokens")
                 : values.getLong("data.sequence_length");
         if (globalBatch > MAX_GLOBAL_BATCH) {

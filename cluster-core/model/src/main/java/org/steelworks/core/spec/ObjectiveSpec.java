@@ -176,11 +176,6 @@ public record ObjectiveSpec(int sampleLength, Method method) {
         return method.match(sft -> 1, dpo -> 2, Grpo::completions);
     }
 
-    /** Returns whether every worker needs the starting weights at each step, as the reference model. */
-    public boolean needsReferenceModel() {
-        return method.match(sft -> false, dpo -> !dpo.keepReference, grpo -> grpo.kl != 0);
-    }
-
     /** Returns a copy whose reward command is confined, for a job submitted without the admin role. */
     ObjectiveSpec asConfined() {
         return method instanceof Grpo grpo ? new ObjectiveSpec(sampleLength, grpo.with(true, grpo.listedEnds)) : this;

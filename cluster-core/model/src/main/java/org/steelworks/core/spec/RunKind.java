@@ -4,7 +4,7 @@ import java.util.Optional;
 
 /**
  * The {@code kind} of a recipe and its job. Code that depends on the kind must use these methods or an exhaustive
- * {@code switch}.
+ * {@code switch}. {@link RunTraits} answers the questions that also depend on a run's settings.
  */
 public enum RunKind implements Keyed {
     PREPARE(false, "unit"),
@@ -49,6 +49,44 @@ public enum RunKind implements Keyed {
     /** Returns whether the job fine-tunes an existing model on examples, pairs or prompts. */
     public boolean isFineTuning() {
         return this == SFT || this == DPO || this == GRPO;
+    }
+
+    /** Returns whether the loss is a mean over given target tokens, so that each row counts on its own. */
+    public boolean hasCrossEntropyLoss() {
+        return this == PRETRAIN || this == SFT;
+    }
+
+    /** Returns whether the job fine-tunes a model to repeat the answers of its examples. */
+    public boolean imitatesAnswers() {
+        return isFineTuning() && hasCrossEntropyLoss();
+    }
+
+    /** Returns whether the loss compares several answers to one prompt. */
+    public boolean comparesAnswers() {
+        return hasPairs() || hasRewards();
+    }
+
+    /** Returns whether a sample is a chosen and a rejected answer to one prompt. */
+    public boolean hasPairs() {
+        return this == DPO;
+    }
+
+    /**
+     * Returns whether a reward scores the model's answers, in the loss and in validation. To learn whether a run
+     * generates tokens, ask {@link RunTraits#hasRollouts}.
+     */
+    public boolean hasRewards() {
+        return this == GRPO;
+    }
+
+    /** Returns whether a sample is a prompt without an answer. Prompts and answers then have separate length limits. */
+    public boolean readsPromptsOnly() {
+        return this == GRPO;
+    }
+
+    /** Returns whether a sample holds rows with answers, whose tokens are marked as targets. */
+    public boolean readsAnswers() {
+        return isFineTuning() && !readsPromptsOnly();
     }
 
     /** Returns the unit of the job's progress, as a singular noun. */

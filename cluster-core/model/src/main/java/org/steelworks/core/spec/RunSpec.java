@@ -66,7 +66,11 @@ public sealed interface RunSpec {
 
         @Override
         public RunKind kind() {
-            return objective == null ? RunKind.PRETRAIN : objective.kind();
+            return traits().kind();
+        }
+
+        public RunTraits traits() {
+            return RunTraits.of(objective);
         }
 
         /** Returns a copy with this number of steps. */

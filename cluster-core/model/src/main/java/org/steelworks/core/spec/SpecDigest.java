@@ -39,7 +39,7 @@ public final class SpecDigest {
                     train.validateEvery(),
                     train.validateBatches(),
                     train.recomputeLayers(),
-                    run.kind() == RunKind.GRPO ? run.objective().grpo().command() : List.of());
+                    run.traits().rewardCommand());
         }
     }
 
@@ -252,12 +252,11 @@ public final class SpecDigest {
         out.put("weight_decay", exactDecimal(o.weightDecay()));
         o.noDecay().forEach(out.putArray("no_decay")::add);
         out.put("grad_clip", exactDecimal(o.gradClip()));
-        if (o.muon() != null) {
-            out.put("momentum", exactDecimal(o.muon().momentum()));
-            out.put("nesterov", o.muon().nesterov());
-            out.put("ns_steps", o.muon().nsSteps());
-            out.put("adjust_lr_fn", o.muon().adjustment().key());
-        }
+        out.setAll(
+                switch (o.name()) {
+                    case ADAMW -> JSON.objectNode();
+                    case MUON -> muon(o.muon());
+                });
         for (ParameterGroup group : o.groups()) {
             ObjectNode entry = out.withArray("/groups").addObject().put("lr_scale", exactDecimal(group.lrScale()));
             group.patterns().forEach(entry.putArray("match")::add);
@@ -286,35 +285,44 @@ public final class SpecDigest {
         return out;
     }
 
+    private static ObjectNode muon(MuonSpec muon) {
+        ObjectNode out = JSON.objectNode();
+        out.put("momentum", exactDecimal(muon.momentum()));
+        out.put("nesterov", muon.nesterov());
+        out.put("ns_steps", muon.nsSteps());
+        out.put("adjust_lr_fn", muon.adjustment().key());
+        return out;
+    }
+
     /** Omits the tokenization settings, which the content digest of the rows already covers. */
     private static ObjectNode objective(ObjectiveSpec o, ChangeableValues initial) {
         ObjectNode out = JSON.objectNode();
         out.put("sample_length", o.sampleLength());
-        if (o.kind() == RunKind.DPO) {
+        if (o.method() instanceof ObjectiveSpec.Dpo settings) {
             ObjectNode dpo = out.putObject("dpo");
-            dpo.put("beta", exactDecimal(o.dpo().beta()));
-            dpo.put("label_smoothing", exactDecimal(o.dpo().labelSmoothing()));
-            dpo.put("length_normalized", o.dpo().lengthNormalized());
-            dpo.put("sft_weight", exactDecimal(o.dpo().sftWeight()));
-            dpo.put("keep_reference", o.dpo().keepReference());
+            dpo.put("beta", exactDecimal(settings.beta()));
+            dpo.put("label_smoothing", exactDecimal(settings.labelSmoothing()));
+            dpo.put("length_normalized", settings.lengthNormalized());
+            dpo.put("sft_weight", exactDecimal(settings.sftWeight()));
+            dpo.put("keep_reference", settings.keepReference());
         }
-        if (o.kind() == RunKind.GRPO) {
+        if (o.method() instanceof ObjectiveSpec.Grpo settings) {
             ObjectNode grpo = out.putObject("grpo");
-            grpo.put("completions", o.grpo().completions());
-            grpo.put("prompt_tokens", o.grpo().promptTokens());
-            grpo.put("new_tokens", o.grpo().newTokens());
-            grpo.put("temperature", exactDecimal(o.grpo().temperature()));
-            grpo.put("top_p", exactDecimal(o.grpo().topP()));
-            grpo.put("clip", exactDecimal(o.grpo().clip()));
-            grpo.put("kl", exactDecimal(o.grpo().kl()));
-            grpo.put("entropy", exactDecimal(o.grpo().entropy()));
-            grpo.put("scaled", o.grpo().scaled());
-            grpo.put("mean", o.grpo().mean().key());
-            grpo.put("reward", o.grpo().reward());
+            grpo.put("completions", settings.completions());
+            grpo.put("prompt_tokens", settings.promptTokens());
+            grpo.put("new_tokens", settings.newTokens());
+            grpo.put("temperature", exactDecimal(settings.temperature()));
+            grpo.put("top_p", exactDecimal(settings.topP()));
+            grpo.put("clip", exactDecimal(settings.clip()));
+            grpo.put("kl", exactDecimal(settings.kl()));
+            grpo.put("entropy", exactDecimal(settings.entropy()));
+            grpo.put("scaled", settings.scaled());
+            grpo.put("mean", settings.mean().key());
+            grpo.put("reward", settings.reward());
             initial.rewardCommand().forEach(grpo.putArray("command")::add);
-            grpo.put("sees_all", o.grpo().seesAll());
-            if (!o.grpo().listedEnds().isEmpty()) {
-                o.grpo().listedEnds().forEach(grpo.putArray("listed_ends")::add);
+            grpo.put("sees_all", settings.seesAll());
+            if (!settings.listedEnds().isEmpty()) {
+                settings.listedEnds().forEach(grpo.putArray("listed_ends")::add);
             }
         }
         return out;

@@ -15,6 +15,7 @@ import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunTraits;
 import org.steelworks.core.testkit.TestModels;
 
 class ObjectiveKeysTest {
@@ -35,14 +36,15 @@ class ObjectiveKeysTest {
 
     @Test
     void shouldReportWhichObjectivesNeedAReferenceModel() throws Exception {
-        assertThat(readDpoObjective().needsReferenceModel()).isFalse();
-        assertThat(readDpoObjective("dpo.keep_reference=false").needsReferenceModel())
+        assertThat(RunTraits.of(readDpoObjective()).needsReferenceModel()).isFalse();
+        assertThat(RunTraits.of(readDpoObjective("dpo.keep_reference=false")).needsReferenceModel())
                 .isTrue();
-        assertThat(RecipeReader.objective(RunKind.GRPO, List.of()).needsReferenceModel())
+        assertThat(RunTraits.of(RecipeReader.objective(RunKind.GRPO, List.of())).needsReferenceModel())
                 .isTrue();
-        assertThat(RecipeReader.objective(RunKind.GRPO, List.of("grpo.kl=0")).needsReferenceModel())
+        assertThat(RunTraits.of(RecipeReader.objective(RunKind.GRPO, List.of("grpo.kl=0")))
+                        .needsReferenceModel())
                 .isFalse();
-        assertThat(RecipeReader.objective(RunKind.SFT, List.of()).needsReferenceModel())
+        assertThat(RunTraits.of(RecipeReader.objective(RunKind.SFT, List.of())).needsReferenceModel())
                 .isFalse();
     }
 

@@ -1,8 +1,8 @@
 package org.steelworks.core.run.machine;
 
 import org.steelworks.core.spec.ClusterSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.RunTraits;
 
 /**
  * How a run is audited.
@@ -16,11 +16,11 @@ public record AuditSettings(long every, boolean coversOwnStep, boolean repeatabl
     public static final AuditSettings OFF = new AuditSettings(ClusterSpec.AUDIT_OFF, true, true);
 
     public static AuditSettings of(RunSpec.Training spec) {
-        boolean isGrpo = spec.objective() != null && spec.objective().kind() == RunKind.GRPO;
+        RunTraits traits = spec.traits();
         return new AuditSettings(
                 spec.cluster().auditEvery(),
-                !isGrpo && spec.train().optimizer().muon() == null,
-                !isGrpo || spec.objective().grpo().command().isEmpty());
+                !traits.kind().hasRewards() && !spec.train().optimizer().name().usesDevice(),
+                !traits.runsRewardProgram());
     }
 
     public boolean enabled() {

@@ -13,6 +13,7 @@ import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.spec.ExamplesSpec.LossScope;
 import org.steelworks.core.spec.ExamplesSpec.OverlengthPolicy;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunTraits;
 import org.steelworks.data.finetune.example.ChatEncoder.Encoded;
 import org.steelworks.data.finetune.row.ChatMarkers;
 import org.steelworks.data.finetune.row.Example;
@@ -77,10 +78,10 @@ final class ExampleEncoder {
         this.chatEncoder = chatEncoder;
         this.answers = request.referenceAnswerRule();
         this.lossScope = lossScope;
-        this.maxTokens = kind == RunKind.GRPO ? request.objective().grpo().promptTokens() : request.sequenceLength();
+        this.maxTokens = kind.readsPromptsOnly() ? request.objective().grpo().promptTokens() : request.sequenceLength();
         this.overlengthPolicy = request.examples().tooLong();
         this.needsAnswer =
-                kind == RunKind.GRPO && request.objective().grpo().command().isEmpty();
+                kind.hasRewards() && !RunTraits.of(request.objective()).runsRewardProgram();
         this.markers = request.examples().specialInText().equals("token")
                 ? ChatMarkers.COMMON
                 : new ChatMarkers(tokenizer.specialTokens().byText().keySet());

@@ -9,7 +9,6 @@ import org.steelworks.core.example.PairSample;
 import org.steelworks.core.example.RowScorer;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ExamplesSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.finetune.row.ValidationOverlap;
 import org.steelworks.data.read.input.RowFile;
 import org.steelworks.data.shard.ProvenanceFile;
@@ -242,7 +241,7 @@ public final class ExampleRows {
 
     private int sampleLength() {
         int rowLength = ConversationSink.rowLength(request.sequenceLength());
-        return request.objective().kind() == RunKind.DPO
+        return request.objective().kind().hasPairs()
                 ? PairSample.length(rowLength)
                 : parts.stream()
                         .mapToInt(part ->

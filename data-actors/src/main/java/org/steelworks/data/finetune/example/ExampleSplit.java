@@ -92,7 +92,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
     public static ExampleSplit write(
             DataLayout layout, List<Path> validation, RunKind kind, AnswerKeyRule reward, Path folder)
             throws IOException {
-        if (kind != RunKind.GRPO && layout.missingLabels().isPresent()) {
+        if (!kind.readsPromptsOnly() && layout.missingLabels().isPresent()) {
             throw new IllegalArgumentException(
                     layout.missingLabels().get()
                             + ": give labelled rows, name another column with --answer, or train on the texts with --text-field");
@@ -325,7 +325,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                         + " to train on and to hold some out: give at least " + HoldOutRule.MIN_EXAMPLES
                         + ", and preferably 100 or more");
             }
-            if (answers.size() == 1 && kind != RunKind.GRPO) {
+            if (answers.size() == 1 && !kind.readsPromptsOnly()) {
                 String answer = answers.iterator().next();
                 throw new IllegalArgumentException("every example has the answer \""
                         + InputReport.escapeControlCharacters(

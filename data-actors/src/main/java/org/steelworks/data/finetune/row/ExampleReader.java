@@ -67,19 +67,19 @@ public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap
         boolean readsReasoning =
                 !row.isMapped(FieldRole.REASONING) || row.mapped().get(FieldRole.REASONING) != null;
         ConversationBuilder dialogue =
-                new ConversationBuilder(new MessageReader(readsReasoning, kind != RunKind.DPO && kind != RunKind.GRPO));
+                new ConversationBuilder(new MessageReader(readsReasoning, !kind.comparesAnswers()));
         boolean hasQuestion = dialogue.read(row, form);
         RowValue chosen = row.get(FieldRole.CHOSEN, CHOSEN_FIELDS);
         RowValue rejected = row.get(FieldRole.REJECTED, REJECTED_FIELDS);
-        if (kind == RunKind.DPO) {
+        if (kind.hasPairs()) {
             return preferencePair(row, dialogue, chosen, rejected);
         }
         boolean isPair = chosen != null && !chosen.isEmpty() && (rejected != null || row.isMapped(FieldRole.CHOSEN));
-        if (kind != RunKind.GRPO && isPair && !row.isMapped(FieldRole.ANSWER)) {
+        if (!kind.readsPromptsOnly() && isPair && !row.isMapped(FieldRole.ANSWER)) {
             return sftExample(
                     dialogue, appendAnswer(dialogue, dialogue.turns(), chosen, true), ExampleFormat.PREFERENCE, false);
         }
-        if (!hasQuestion && kind != RunKind.GRPO && (form == null || form == ParsedConversation.Form.FIELDS)) {
+        if (!hasQuestion && !kind.readsPromptsOnly() && (form == null || form == ParsedConversation.Form.FIELDS)) {
             throw missingColumn(row);
         }
         if (!hasQuestion) {
@@ -89,7 +89,7 @@ public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap
                     "has no conversation among its fields" + RowFields.formatKeys(value),
                     "messages, conversations, or instruction with output; data.fields maps other names");
         }
-        return kind == RunKind.GRPO
+        return kind.readsPromptsOnly()
                 ? prompt(row, dialogue)
                 : sftExample(
                         dialogue,

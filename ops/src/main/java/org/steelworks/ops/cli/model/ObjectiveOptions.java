@@ -71,11 +71,15 @@ final class ObjectiveOptions {
                 .orElseThrow(() -> usage("--objective " + kind + ": give sft, dpo or grpo"));
         for (String option : overrides) {
             if (!option.startsWith(kind + ".")) {
-                throw usage("--set " + option + ": "
-                        + (runKind == RunKind.SFT
-                                ? "sft has no settings; omit the option"
-                                : "only keys of " + kind + " apply here, such as " + kind + "."
-                                        + (runKind == RunKind.DPO ? "beta" : "clip")));
+                String onlyKeys = "only keys of " + kind + " apply here, such as " + kind + ".";
+                String advice =
+                        switch (runKind) {
+                            case DPO -> onlyKeys + "beta";
+                            case GRPO -> onlyKeys + "clip";
+                            case PREPARE, PRETRAIN, SFT, EVAL, PIPELINE, VERIFY ->
+                                kind + " has no settings; omit the option";
+                        };
+                throw usage("--set " + option + ": " + advice);
             }
         }
         return RecipeReader.objective(runKind, overrides);

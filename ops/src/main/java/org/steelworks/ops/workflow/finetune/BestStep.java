@@ -13,7 +13,6 @@ import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.workflow.train.RunRecord;
@@ -27,7 +26,7 @@ import org.steelworks.ops.workflow.train.RunRecord;
 record BestStep(long step, long lastStep, double scoreBefore, double score) {
     static BestStep of(Path dir, RunSpec.Training run) throws IOException {
         RunRecord history = RunRecord.read(dir);
-        boolean usesReward = run.kind() == RunKind.GRPO;
+        boolean usesReward = run.kind().hasRewards();
         List<Long> saved = new CheckpointCatalog(checkpoints(dir, run))
                 .list().stream()
                         .filter(CheckpointCatalog.Listing::complete)

@@ -12,7 +12,6 @@ import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.Recipe;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
@@ -178,7 +177,7 @@ public final class Finetune {
         List<ExampleSplit.Question> questions = new HeldOutQuestions(folder, run).read();
         HeldOutAnswers after = before.generateAfterTraining(folder.model(), run, questions);
         FinetuneReport report = new FinetuneReport(
-                run, best, BeforeAndAfter.of(best, run.kind() == RunKind.GRPO, questions, before, after));
+                run, best, BeforeAndAfter.of(best, run.kind().hasRewards(), questions, before, after));
         OutputFolder.publish(folder.summary(), report.json().toPrettyString() + "\n");
         return report;
     }

@@ -242,7 +242,7 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
     /** A short run that cannot read all its data learns more from further examples than from adapting lower layers. */
     private boolean gainsFromCheaperSteps(double totalExamples) {
         return choosesLayers
-                && (data.kind() == RunKind.SFT || data.kind() == RunKind.DPO)
+                && data.kind().readsAnswers()
                 && totalExamples < data.examples()
                 && totalExamples * meanLength() <= MAX_UPPER_LAYER_TOKENS;
     }
@@ -258,7 +258,7 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
 
     ValidationPlan validation(StepConfig shape, double stepSeconds, double checkpointSeconds, double budgetSeconds) {
         // The time of validating on an example, relative to training on it.
-        double costRatio = data.kind() == RunKind.GRPO ? 0.1 : 0.4;
+        double costRatio = data.kind().hasRewards() ? 0.1 : 0.4;
         double batchShare = (double) shape.microBatch() / shape.rows();
         return ValidationPlan.of(
                 budgetSeconds,
@@ -361,7 +361,7 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
     }
 
     private StepConfig shape(boolean lora, int batchSize, int microBatchTokens, boolean activationCheckpointing) {
-        boolean packed = data.kind() == RunKind.SFT && model.dense();
+        boolean packed = data.kind().imitatesAnswers() && model.dense();
         int length = maxLength();
         int rows = batchSize;
         if (packed) {
@@ -375,7 +375,7 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
                 lora,
                 length,
                 rows,
-                data.kind() == RunKind.GRPO ? Math.min(2, microBatch) : microBatch,
+                data.kind().readsPromptsOnly() ? Math.min(2, microBatch) : microBatch,
                 packed,
                 activationCheckpointing);
     }
@@ -413,7 +413,7 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
     }
 
     private boolean hasLongPrefix() {
-        return data.kind() == RunKind.SFT
+        return data.kind().imitatesAnswers()
                 && model.dense()
                 && data.sharedPrefix() >= Math.max(LONG_PREFIX_TOKENS, meanLength() / 4);
     }
@@ -491,8 +491,8 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
         } else if (shape.upperLayersOnly()) {
             supervisedRate *= FinetuneDefaults.UPPER_LAYERS_RATE_FACTOR;
         }
-        boolean supervised = data.kind() == RunKind.SFT || data.kind() == RunKind.PRETRAIN;
-        double loraLrFactor = data.kind() == RunKind.GRPO
+        boolean supervised = data.kind().hasCrossEntropyLoss();
+        double loraLrFactor = data.kind().hasRewards()
                 ? FinetuneDefaults.GRPO_LORA_RATE_FACTOR
                 : FinetuneDefaults.DPO_LORA_RATE_FACTOR;
         double learningRate = supervisedRate

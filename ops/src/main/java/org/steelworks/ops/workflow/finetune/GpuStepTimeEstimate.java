@@ -5,9 +5,8 @@ import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.RunTraits;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.run.finetune.Workload;
 
@@ -44,25 +43,22 @@ final class GpuStepTimeEstimate {
         ModelSpec model = run.model().spec();
         ParameterTable table = ParameterTable.of(model);
         TrainSpec train = run.train();
-        ObjectiveSpec objective = run.objective();
+        RunTraits traits = run.traits();
         boolean mixedPrecision = train.precision() == TrainSpec.Precision.BF16_MIXED;
-        double rows = workload.computed().layers()
-                * train.microBatch()
-                * (objective == null ? 1 : objective.sequencesPerSample());
+        double rows = workload.computed().layers() * train.microBatch() * traits.sequencesPerSample();
         boolean general = model.needsGeneralBlock(workload.length());
         int deltaLayers = LayerSamples.counts(model).getOrDefault(LayerType.LINEAR_ATTENTION, 0);
         double forwardBackwardSeconds = Math.max(
                 model.layers() * TRAINING_LAYER_SECONDS * (general ? GENERAL_BLOCK_FACTOR : 1)
                         + deltaLayers * rows * workload.length() * DELTA_RULE_SECONDS_PER_TOKEN,
                 rows * FlopCount.ofSequence(model, workload.length()) / (mixedPrecision ? BF16_FLOPS : FP32_FLOPS));
-        int extraForwardPasses =
-                (train.recomputeLayers() > 0 ? 1 : 0) + (objective != null && objective.needsReferenceModel() ? 1 : 0);
+        int extraForwardPasses = (train.recomputeLayers() > 0 ? 1 : 0) + (traits.hasFrozenModel() ? 1 : 0);
         double microBatchSeconds = forwardBackwardSeconds * (1 + extraForwardPasses / 2.0);
-        if (objective != null && objective.kind() == RunKind.GRPO) {
+        if (traits.hasRollouts()) {
             double weightBytes = (double) table.base().elements() * (mixedPrecision ? Short.BYTES : Float.BYTES);
-            double sequences = (double) train.microBatch() * objective.sequencesPerSample();
+            double sequences = (double) train.microBatch() * traits.sequencesPerSample();
             double layerSeconds = DECODING_LAYER_SECONDS + (general ? sequences * DECODING_SEQUENCE_SECONDS : 0);
-            microBatchSeconds += objective.grpo().newTokens()
+            microBatchSeconds += traits.rolloutTokens()
                     * Math.max(model.layers() * layerSeconds, weightBytes / MEMORY_BYTES_PER_SECOND);
         }
         double microBatches = Math.ceil((double) train.leaves() / workers) * train.accumulate();

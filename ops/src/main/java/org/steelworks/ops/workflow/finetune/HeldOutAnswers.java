@@ -82,7 +82,7 @@ record HeldOutAnswers(
         RunKind kind = run.kind();
         List<String> classes = TuningExamples.classes(run);
         try (LanguageModel model = load(path, run, device)) {
-            if (!classes.isEmpty() || kind == RunKind.DPO) {
+            if (!classes.isEmpty() || kind.hasPairs()) {
                 // Both models must be scored on the same tokens.
                 model.useTemplate(TuningExamples.request(run).template());
             } else if (kind.isFineTuning() && run.examples().template().equals(ExamplesSpec.PLAIN)) {
@@ -93,9 +93,10 @@ record HeldOutAnswers(
                 lengths.add(model.tokenizer().encodeLiterally(FinalAnswer.of(question.answer())).length);
             }
             Collections.sort(lengths);
-            boolean scored =
-                    kind == RunKind.SFT && !lengths.isEmpty() && lengths.get(lengths.size() / 2) <= SHORT_ANSWER_TOKENS;
-            int defaultMaxTokens = kind == RunKind.GRPO ? GRPO_MAX_TOKENS : SHORT_ANSWER_TOKENS;
+            boolean scored = kind.imitatesAnswers()
+                    && !lengths.isEmpty()
+                    && lengths.get(lengths.size() / 2) <= SHORT_ANSWER_TOKENS;
+            int defaultMaxTokens = kind.hasRewards() ? GRPO_MAX_TOKENS : SHORT_ANSWER_TOKENS;
             int maxTokens = scored
                     ? Math.min(4 * SHORT_ANSWER_TOKENS, lengths.get(lengths.size() - 1)) + SPARE_TOKENS
                     : defaultMaxTokens;
@@ -116,14 +117,14 @@ record HeldOutAnswers(
             }
             int count = Math.min(
                     usable.size(),
-                    kind == RunKind.SFT ? Integer.MAX_VALUE : kind == RunKind.GRPO ? BATCH_SIZE : DISPLAY_COUNT);
+                    kind.imitatesAnswers() ? Integer.MAX_VALUE : kind.hasRewards() ? BATCH_SIZE : DISPLAY_COUNT);
             List<Answer> answers = generate(model, kind, questions, usable.subList(0, count), maxTokens, seconds);
             return new HeldOutAnswers(
                     scored,
                     maxTokens,
                     answers,
                     classes,
-                    kind == RunKind.SFT ? HeldOutScoring.chrF(model, questions, answers, maxTokens) : null,
+                    kind.imitatesAnswers() ? HeldOutScoring.chrF(model, questions, answers, maxTokens) : null,
                     HeldOutScoring.pairs(model, run, index -> true, seconds));
         }
     }

@@ -10,7 +10,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.column.AcceptedAnswers;
 import org.steelworks.data.finetune.example.ExampleScan;
@@ -133,7 +132,7 @@ final class HeldOutScoring {
     /** Scores as many of a DPO run's selected held-out pairs as the time allows. Other kinds of run have none. */
     static Map<Integer, PairLikelihood> pairs(
             LanguageModel model, RunSpec.Training run, IntPredicate isSelected, double seconds) throws IOException {
-        if (run.kind() != RunKind.DPO) {
+        if (!run.kind().hasPairs()) {
             return Map.of();
         }
         ChatPrompt chat = model.chat();

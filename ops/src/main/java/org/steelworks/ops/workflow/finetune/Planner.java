@@ -290,7 +290,7 @@ final class Planner {
         log.accept(String.format(
                 Locale.ROOT,
                 "Data:   %s, so %s; %,d to train on and %,d held out",
-                kind == RunKind.GRPO ? "prompts with a reward" : name(layout.content()),
+                kind.hasRewards() ? "prompts with a reward" : name(layout.content()),
                 kind,
                 split.train(),
                 split.heldOut()));
@@ -349,7 +349,7 @@ final class Planner {
                         ExampleLengths.ofUsable(
                                         measuringRecipe(ExampleSplit.HELD_OUT).training())
                                 .sortedLengths()));
-        if (kind == RunKind.GRPO) {
+        if (kind.readsPromptsOnly()) {
             chooseSampling(rule.maxLength(), lengths);
         }
         return rule;
@@ -359,8 +359,8 @@ final class Planner {
     private Recipe measuringRecipe(String file) {
         return reader.read(draft.withAll(probeOverrides)
                 .withPath("data.train", OutputFolder.SPLIT + "/" + file)
-                .with(kind == RunKind.GRPO ? "grpo.prompt_tokens" : "data.sequence_length", 1)
-                .withAll(kind == RunKind.GRPO ? List.of("grpo.new_tokens=1") : List.of()));
+                .with(kind.readsPromptsOnly() ? "grpo.prompt_tokens" : "data.sequence_length", 1)
+                .withAll(kind.readsPromptsOnly() ? List.of("grpo.new_tokens=1") : List.of()));
     }
 
     /**
@@ -369,7 +369,7 @@ final class Planner {
      */
     private boolean mayUsePlain(Recipe recipe) {
         return TemplateDefault.applies(recipe)
-                && (request.method() != FinetuneRule.Method.FULL || kind == RunKind.GRPO);
+                && (request.method() != FinetuneRule.Method.FULL || kind.readsPromptsOnly());
     }
 
     private static String name(DataLayout.Content content) {
@@ -381,12 +381,12 @@ final class Planner {
     }
 
     private void addObjective() {
-        if (kind == RunKind.DPO) {
+        if (kind.hasPairs()) {
             // precomputing the reference would score all pairs, including those that the run has no time for
             draft = draft.with("dpo.beta", FinetuneDefaults.DPO_BETA)
                     .with("dpo.sft_weight", FinetuneDefaults.DPO_SFT_WEIGHT)
                     .with("dpo.keep_reference", false);
-        } else if (kind == RunKind.GRPO) {
+        } else if (kind.hasRewards()) {
             boolean builtIn = ObjectiveSpec.Grpo.REWARDS.contains(String.join(" ", request.reward()));
             // A short run stays close to the initial policy without a KL penalty. If all rewards of a step were equal,
             // an entropy bonus would be the only gradient, and Adam would scale it up to a full update.
@@ -420,7 +420,7 @@ final class Planner {
      * example. The export keeps the empty prompt.
      */
     private ExampleLengths withEmptySystem(ExampleLengths original, ExampleSplit split) throws IOException {
-        if (kind != RunKind.SFT || split.train() < MIN_EXAMPLES_FOR_EMPTY_SYSTEM) {
+        if (!kind.imitatesAnswers() || split.train() < MIN_EXAMPLES_FOR_EMPTY_SYSTEM) {
             return original;
         }
         RecipeDraft emptySystemDraft = draft.withText("data.system", "");
@@ -505,7 +505,7 @@ final class Planner {
             return;
         }
         RecipeDraft savedDraft = draft;
-        draft = kind == RunKind.GRPO ? draft.with("grpo.new_tokens", 1) : draft;
+        draft = kind.readsPromptsOnly() ? draft.with("grpo.new_tokens", 1) : draft;
         rule(model, true, new FinetuneRule.Data(kind, 1, 1, List.of(1), 1)).requireMemory(costs());
         draft = savedDraft;
     }

@@ -66,12 +66,12 @@ final class StepCosts implements FinetuneRule.Machine {
 
     private RecipeDraft draftForShape(FinetuneRule.StepConfig shape, int workers) {
         RecipeDraft draftForShape = draft;
-        if (kind == RunKind.GRPO) {
+        if (kind.readsPromptsOnly()) {
             draftForShape = draftForShape.with("grpo.prompt_tokens", shape.length());
         } else {
             draftForShape = draftForShape.with("data.sequence_length", shape.length());
         }
-        if (kind == RunKind.SFT) {
+        if (kind.imitatesAnswers()) {
             draftForShape = draftForShape.with("data.packing", shape.packed() ? "apart" : "none");
         }
         if (shape.lora()) {
@@ -130,7 +130,7 @@ final class StepCosts implements FinetuneRule.Machine {
     }
 
     private double measureStepSeconds(RunSpec.Training run, Workload workload, int workers) {
-        return (kind == RunKind.GRPO ? GRPO_PROBE_CORRECTION : PROBE_CORRECTION)
+        return (run.traits().hasRollouts() ? GRPO_PROBE_CORRECTION : PROBE_CORRECTION)
                 * ThroughputProbe.beforeWorkers(run, workload)
                         .repeatUntilStable()
                         .plan(WorkerLayout.local(workers), null)

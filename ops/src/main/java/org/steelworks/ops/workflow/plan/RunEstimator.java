@@ -62,8 +62,7 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
         WorkerNeeds needs = WorkerNeeds.of(run, workers, workload.maxLength(), freeGpuBytes);
         boolean lora = table.spec().hasLora();
         int sequenceLength = run.data().sequenceLength();
-        long rows = (long) train.globalBatch()
-                * (run.objective() == null ? 1 : run.objective().sequencesPerSample());
+        long rows = (long) train.globalBatch() * run.traits().sequencesPerSample();
         long tokens = Math.multiplyExact(rows * sequenceLength, train.steps());
         long checkpointBytes = table.elements() * STATE_BYTES_PER_PARAMETER;
         NetworkPlan network = layout.machines() > 1 ? measureNetwork() : null;

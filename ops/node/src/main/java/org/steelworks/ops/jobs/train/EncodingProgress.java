@@ -5,7 +5,6 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.RowsProgress;
 import org.steelworks.ops.platform.child.TaskProgress;
-import org.steelworks.ops.run.finetune.TuningRun;
 
 /** Reports the progress of tokenizing a job's examples once per second. */
 final class EncodingProgress implements RowsProgress {
@@ -32,7 +31,7 @@ final class EncodingProgress implements RowsProgress {
         if (System.nanoTime() - lastReportNs >= REPORT_INTERVAL_NS) {
             lastReportNs = System.nanoTime();
             progress.report(
-                    (TuningRun.precomputesReference(spec) ? ReasonCode.SCORING_REFERENCE : ReasonCode.ENCODING_EXAMPLES)
+                    (spec.traits().precomputesReference() ? ReasonCode.SCORING_REFERENCE : ReasonCode.ENCODING_EXAMPLES)
                             .of(rows));
         }
     }

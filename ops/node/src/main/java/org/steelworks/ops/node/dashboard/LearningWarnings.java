@@ -25,7 +25,7 @@ record LearningWarnings(Html html, Words words) {
     void render(JobView job) {
         RunKind kind = RunKind.ofJob(job.kind());
         Path dir = Path.of(job.dir());
-        if (kind == RunKind.GRPO) {
+        if (kind.hasRewards()) {
             render(new RewardSignal(dir, job.steps()).warning(job.step()));
         }
         if (kind.isFineTuning()) {

@@ -40,7 +40,6 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.WorkerProtocol;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.transfer.copy.CopyProtocol.Content;
 import org.steelworks.ops.transfer.copy.CopyProtocol.ListFiles;
 import org.steelworks.ops.transfer.copy.CopyProtocol.Listed;
@@ -130,8 +129,7 @@ public final class RunCopies {
 
     /** Whether workers need the initial model's weights or tokenizer even when they resume from a later state. */
     private static boolean needsInitialModel(RunSetup setup) {
-        return setup.needsInitialWeights()
-                || (setup.objective() != null && setup.objective().kind() == RunKind.GRPO);
+        return setup.needsInitialWeights() || setup.traits().hasRollouts();
     }
 
     private boolean lacksInitialModel(RunSetup setup, Base base) {

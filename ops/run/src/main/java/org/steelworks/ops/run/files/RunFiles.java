@@ -57,7 +57,6 @@ import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.PendingRollback;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.run.machine.WorkerTime;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.MixtureChange;
 import org.steelworks.ops.platform.version.BuildsFile;
@@ -464,7 +463,7 @@ public final class RunFiles implements RunStorage {
 
     @Override
     public void recordValidation(long step, double loss) {
-        Reason result = isGrpo()
+        Reason result = hasRewards()
                 ? ReasonCode.VALIDATION_REWARD.of(String.format(Locale.ROOT, "%.3f", loss))
                 : ReasonCode.VALIDATION_LOSS.of(String.format(Locale.ROOT, "%.4f", loss));
         run(() -> {
@@ -556,7 +555,7 @@ public final class RunFiles implements RunStorage {
 
     /** Nothing follows the event of a failure, because the last event tells readers that the run has ended. */
     private void checkRewardSignal(long step) {
-        if (isGrpo() && replayedChapter == null && !runFailed) {
+        if (hasRewards() && replayedChapter == null && !runFailed) {
             Reason warning = rewardSignal.dueWarning(step);
             if (!warning.isEmpty()) {
                 add(RunNotice.of(RunNotice.Type.WARNING, generation, "", step, warning));
@@ -564,8 +563,8 @@ public final class RunFiles implements RunStorage {
         }
     }
 
-    private boolean isGrpo() {
-        return folder.objective() != null && folder.objective().kind() == RunKind.GRPO;
+    private boolean hasRewards() {
+        return folder.traits().kind().hasRewards();
     }
 
     private void reportWriteError() {

@@ -12,6 +12,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.OptimizerName;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.RunTraits;
 import org.steelworks.data.plan.FeedPlan;
 
 /**
@@ -88,6 +89,10 @@ public record RunFolder(
                 .filter(folder -> Files.isRegularFile(folder.resolve(RECIPE)))
                 .findFirst()
                 .orElse(absolute);
+    }
+
+    public RunTraits traits() {
+        return RunTraits.of(objective);
     }
 
     /** Returns the number of tokens per training step. */

@@ -253,7 +253,7 @@ public final class SettingsRule {
 
     /** Explains that a GRPO run's loss ignores its temperature, or returns an empty reason. */
     public static Reason checkTemperature(RunSpec.Training run, Arithmetic arithmetic) {
-        if (run.kind() != RunKind.GRPO || arithmetic.tempersLogProbs()) {
+        if (!run.kind().hasRewards() || arithmetic.tempersLogProbs()) {
             return Reason.NONE;
         }
         double temperature = run.objective().grpo().temperature();

@@ -9,7 +9,6 @@ import org.steelworks.core.generation.Decision;
 import org.steelworks.core.ledger.StepRecord;
 import org.steelworks.core.model.FlopCount;
 import org.steelworks.core.run.machine.RunNotice;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.gpu.objective.ObjectiveMetrics;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 
@@ -56,7 +55,7 @@ final class StepLines {
         put(line, "tokens_per_second", tokensPerSecond(seconds));
         put(line, "mfu", stepFlops / seconds / (step.peakFlops() * step.workers()));
         line.put("workers", step.workers()).put("generation", step.generation());
-        boolean reportsReward = folder.objective() != null && folder.objective().kind() == RunKind.GRPO;
+        boolean reportsReward = folder.traits().kind().hasRewards();
         if (decision.validationLoss() != null) {
             put(
                     line,

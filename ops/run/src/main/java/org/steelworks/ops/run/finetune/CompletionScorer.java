@@ -16,7 +16,6 @@ import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.reward.ScoringProgram;
 import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.eval.task.answer.ExtractedAnswer;
@@ -54,11 +53,11 @@ public final class CompletionScorer implements RewardFunction {
                 : null;
     }
 
-    /** Returns a run's reward function, or null unless it is a GRPO run. */
+    /** Returns a run's reward function, or null if it has no rewards. */
     public static CompletionScorer of(RunSetup setup) {
-        return setup.objective() == null || setup.objective().kind() != RunKind.GRPO
-                ? null
-                : new CompletionScorer(setup.objective().grpo(), Path.of(setup.init()));
+        return setup.traits().kind().hasRewards()
+                ? new CompletionScorer(setup.objective().grpo(), Path.of(setup.init()))
+                : null;
     }
 
     private Tokenizer tokenizer() {

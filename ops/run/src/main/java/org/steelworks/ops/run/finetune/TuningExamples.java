@@ -2,7 +2,6 @@ package org.steelworks.ops.run.finetune;
 
 import java.io.IOException;
 import java.util.List;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.AnswerClasses;
 import org.steelworks.data.finetune.example.RowsRequest;
@@ -19,7 +18,7 @@ public final class TuningExamples {
 
     /** Returns the classes that an SFT run learns, or an empty list for free text and for other kinds of run. */
     public static List<String> classes(RunSpec.Training spec) throws IOException {
-        return spec.kind() == RunKind.SFT ? AnswerClasses.of(spec.examples()) : List.of();
+        return spec.kind().imitatesAnswers() ? AnswerClasses.of(spec.examples()) : List.of();
     }
 
     static RowsRequest request(RunSpec.Training spec, StartingModel start) {

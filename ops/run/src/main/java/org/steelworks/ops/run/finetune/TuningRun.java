@@ -21,7 +21,6 @@ import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.core.spec.ExamplesSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.finetune.example.ExampleCounts;
@@ -228,10 +227,9 @@ public final class TuningRun {
         TrainedChatFormat prompt =
                 new TrainedChatFormat(request.template(), model.generationConfig(), TuningExamples.classes(spec));
         prompt.write(dir);
-        Path initialWeights =
-                InitialWeights.weights(model, dir, spec.objective().kind() != RunKind.GRPO ? null : prompt);
+        Path initialWeights = InitialWeights.weights(model, dir, spec.traits().hasRollouts() ? prompt : null);
         RowsReport rows;
-        if (precomputesReference(spec)) {
+        if (spec.traits().precomputesReference()) {
             rows = new ReferencePass(
                             dir,
                             (out, scorer) ->
@@ -242,9 +240,8 @@ public final class TuningRun {
             rows = ExampleRows.write(
                     request, spec.data().order(), folder, (tokens, count) -> new double[count], progress);
         }
-        List<Integer> extraEosIds = spec.objective().kind() != RunKind.GRPO
-                ? List.of()
-                : CompletionScorer.listedEnds(prompt, initialWeights);
+        List<Integer> extraEosIds =
+                spec.traits().hasRollouts() ? CompletionScorer.listedEnds(prompt, initialWeights) : List.of();
         write(
                 dir,
                 new Preparation(
@@ -255,7 +252,10 @@ public final class TuningRun {
 
     /** The folder of {@code dpo.reference}, if the recipe names one. */
     private static Optional<Path> referenceModel(RunSpec.Training spec, Path dir) {
-        return Optional.of(precomputesReference(spec) ? spec.objective().dpo().reference() : "")
+        return Optional.of(
+                        spec.traits().precomputesReference()
+                                ? spec.objective().dpo().reference()
+                                : "")
                 .filter(reference -> !reference.isEmpty())
                 .map(Path::of)
                 .map(reference -> StepName.of(reference).isPresent() ? dir.resolve(REFERENCE_STEP) : reference);
@@ -270,11 +270,6 @@ public final class TuningRun {
         if (init == null || !Path.of(init).startsWith(dir.resolve(RunInputCopies.INITIAL_MODEL_FOLDER))) {
             InitialWeights.deleteCopy(dir);
         }
-    }
-
-    /** Whether a DPO run scores its reference model while it encodes its examples. */
-    public static boolean precomputesReference(RunSpec.Training spec) {
-        return spec.objective().kind() == RunKind.DPO && spec.objective().dpo().keepReference();
     }
 
     private static RunSpec.Training withRows(RunSpec.Training spec, Path folder, Preparation preparation) {

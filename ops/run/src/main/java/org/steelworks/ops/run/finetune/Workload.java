@@ -3,7 +3,6 @@ package org.steelworks.ops.run.finetune;
 import java.io.IOException;
 import java.util.List;
 import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.finetune.example.RowLengths;
@@ -40,7 +39,7 @@ public record Workload(
                 length,
                 length,
                 validates(run) ? run.train().validateBatches() : 0,
-                run.kind() == RunKind.GRPO ? grpoFractions(run, length) : ComputedFractions.ALL,
+                run.kind().readsPromptsOnly() ? grpoFractions(run, length) : ComputedFractions.ALL,
                 List.of());
     }
 
@@ -49,7 +48,7 @@ public record Workload(
      * for unreadable examples. Blocks on disk I/O.
      */
     public static Workload of(RunSpec.Training run) {
-        if (!run.kind().isFineTuning() || run.objective().kind() == RunKind.GRPO) {
+        if (!run.kind().readsAnswers()) {
             return full(run);
         }
         try {
@@ -72,7 +71,7 @@ public record Workload(
         long validationRows = validation.count().orElse(Integer.MAX_VALUE);
         int validationBatches =
                 (int) Math.min(train.validateBatches(), (validationRows + train.microBatch() - 1) / train.microBatch());
-        ComputedFractions computed = run.objective().kind() == RunKind.DPO
+        ComputedFractions computed = run.kind().hasPairs()
                 ? sharedPromptFractions(run, length, rows.meanPromptTokens(), rows.meanAnswerTokens())
                 : sftFractions(run, length, rows);
         return new Workload(steps, length, maxLength, validationLength, validationBatches, computed, rows.sourceRows());

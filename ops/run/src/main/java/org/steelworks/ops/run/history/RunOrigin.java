@@ -15,7 +15,6 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.ModelSource;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.remote.hub.RecordedModels;
@@ -93,7 +92,7 @@ public final class RunOrigin {
                             : RunLicence.find(Path.of(model.init()), model.spec(), confined),
                     dir);
         }
-        if (spec.kind() == RunKind.DPO && !TuningRun.isPrepared(dir)) {
+        if (spec.kind().hasPairs() && !TuningRun.isPrepared(dir)) {
             writeStep(spec.objective().dpo().reference(), dir.resolve(TuningRun.REFERENCE_STEP), confined, listener);
         }
     }

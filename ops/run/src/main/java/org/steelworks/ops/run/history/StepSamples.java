@@ -19,8 +19,6 @@ import org.steelworks.core.example.PromptSample;
 import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.ledger.StepRecord;
 import org.steelworks.core.spec.DataSpec;
-import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.order.SampleOrder;
@@ -106,7 +104,7 @@ public final class StepSamples implements AutoCloseable {
     /** Decodes a sample. For SFT and DPO, the tokens included in the loss are enclosed in « and ». */
     public Sample sample(long number) throws IOException {
         SampleFinder.LocatedSample found = finder.find(number);
-        boolean hasLossMask = spec.objective() != null && spec.objective().kind() != RunKind.GRPO;
+        boolean hasLossMask = spec.kind().readsAnswers();
         return new Sample(
                 number,
                 found.shard(),
@@ -125,11 +123,10 @@ public final class StepSamples implements AutoCloseable {
     }
 
     private String text(int[] sample, IntPredicate highlighted, String open, String close) {
-        ObjectiveSpec objective = spec.objective();
-        if (objective != null && objective.kind() == RunKind.GRPO) {
+        if (spec.kind().readsPromptsOnly()) {
             return decode(PromptSample.prompt(sample));
         }
-        if (objective == null || objective.kind() != RunKind.DPO) {
+        if (!spec.kind().hasPairs()) {
             return decodeRow(sample, 0, sample.length, highlighted, open, close);
         }
         int width = PairSample.rows(sample, 1).length / 2;

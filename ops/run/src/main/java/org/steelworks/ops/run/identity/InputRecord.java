@@ -16,7 +16,6 @@ import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.spec.ExamplesSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 
 /**
@@ -53,10 +52,10 @@ public record InputRecord(Map<String, String> digests, @Nullable Long rewardChan
                     contents.validationExamples(validation.get(i).path()));
         }
         found.put(FixedRecipeKeys.REFERENCE, reference.map(Path::toString).flatMap(contents::weights));
-        if (spec.kind() == RunKind.GRPO) {
+        if (spec.kind().hasRewards()) {
             found.put(
                     FixedRecipeKeys.REWARD_COMMAND,
-                    contents.program(spec.objective().grpo().command()).digest());
+                    contents.program(spec.traits().rewardCommand()).digest());
         }
         Map<String, String> digests = new TreeMap<>();
         found.forEach((key, digest) -> digest.ifPresent(known -> digests.put(key, known)));

@@ -67,7 +67,7 @@ final class GenerationProbe {
             return device.call("measure writing", () -> {
                 try (KernelLibrary library =
                         KernelLibrary.open(Placement.of(run.train().device()))) {
-                    return run.objective().grpo().newTokens() * secondsPerToken(library, run, shape);
+                    return run.traits().rolloutTokens() * secondsPerToken(library, run, shape);
                 }
             });
         }

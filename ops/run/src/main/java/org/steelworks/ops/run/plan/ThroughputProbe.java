@@ -19,8 +19,6 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.BufferSource;
@@ -80,10 +78,11 @@ public final class ThroughputProbe {
 
     /** @param workers the number of workers that will share this machine's caches and memory bandwidth */
     public ThroughputProbe(RunSpec.Training run, Workload workload, int workers) {
-        ObjectiveSpec objective = run.objective();
         this.run = run;
         this.workload = workload;
-        this.train = objective == null ? run.train() : run.train().withRowsPerSample(objective.sequencesPerSample());
+        this.train = run.kind().isFineTuning()
+                ? run.train().withRowsPerSample(run.traits().sequencesPerSample())
+                : run.train();
         this.shape = BenchmarkShape.of(train, run.model().spec(), workload.length());
         int maxConcurrency =
                 Runtime.getRuntime().availableProcessors() / run.cluster().threadsPerWorker();
@@ -91,8 +90,7 @@ public final class ThroughputProbe {
                 ? 1
                 : Math.max(1, Math.min(Math.min(workers, MAX_CONCURRENT_PROBES), maxConcurrency));
         this.times = measure(run, shape, concurrency);
-        this.generationSeconds =
-                objective == null || objective.kind() != RunKind.GRPO ? 0 : GenerationProbe.measure(run, shape);
+        this.generationSeconds = run.traits().hasRollouts() ? GenerationProbe.measure(run, shape) : 0;
     }
 
     /** Runs the measurement for a command that starts workers afterwards. See {@link ChildTasks#beforeWorkers}. */
@@ -248,7 +246,7 @@ public final class ThroughputProbe {
                 layout.replicas(run),
                 1 / slowdown,
                 new ThroughputPlan.Validation(workload.validationBatches(), workload.validationLength()));
-        if (run.objective() != null && run.objective().needsReferenceModel()) {
+        if (run.traits().hasFrozenModel()) {
             pace = pace.withReferencePass(train.steps());
         }
         long evenLeaves = (train.leaves() + (long) workers - 1) / workers;

@@ -1,0 +1,60 @@
+package org.steelworks.core.spec;
+
+import java.util.List;
+
+/**
+ * What a training run does, as far as that depends on its settings. {@link RunKind} answers the other questions. The
+ * traits are derived, and are never sent or stored.
+ *
+ * @param sequencesPerSample the number of sequences that the model computes for one sample
+ * @param rolloutTokens the maximum length of an answer that the run generates while it trains, or 0 for none
+ * @param needsReferenceModel whether every worker needs the starting weights at each step, as the reference model
+ * @param precomputesReference whether the reference model scores the samples once, while they are encoded
+ * @param rewardCommand the reward program and its arguments, or an empty list if the run has none
+ */
+public record RunTraits(
+        RunKind kind,
+        int sequencesPerSample,
+        int rolloutTokens,
+        boolean needsReferenceModel,
+        boolean precomputesReference,
+        List<String> rewardCommand) {
+
+    public RunTraits {
+        rewardCommand = List.copyOf(rewardCommand);
+    }
+
+    /** @param objective null for pretraining */
+    public static RunTraits of(ObjectiveSpec objective) {
+        if (objective == null) {
+            return new RunTraits(RunKind.PRETRAIN, 1, 0, false, false, List.of());
+        }
+        RunKind kind = objective.kind();
+        int sequences = objective.sequencesPerSample();
+        return objective
+                .method()
+                .match(
+                        sft -> new RunTraits(kind, sequences, 0, false, false, List.of()),
+                        dpo -> new RunTraits(kind, sequences, 0, !dpo.keepReference(), dpo.keepReference(), List.of()),
+                        grpo -> new RunTraits(
+                                kind, sequences, grpo.newTokens(), grpo.kl() != 0, false, grpo.command()));
+    }
+
+    /** Returns whether the run generates tokens while it trains. That does not imply {@link RunKind#hasRewards}. */
+    public boolean hasRollouts() {
+        return rolloutTokens > 0;
+    }
+
+    /**
+     * Returns whether each step also runs a forward pass of a second model, which is not trained. Code that needs the
+     * starting weights for it asks {@link #needsReferenceModel}.
+     */
+    public boolean hasFrozenModel() {
+        return needsReferenceModel;
+    }
+
+    /** Returns whether a user's program computes the rewards. Its results may not be repeatable. */
+    public boolean runsRewardProgram() {
+        return !rewardCommand.isEmpty();
+    }
+}
