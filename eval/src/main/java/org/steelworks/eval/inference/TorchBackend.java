@@ -5,10 +5,12 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
@@ -18,6 +20,7 @@ import org.steelworks.eval.score.Likelihood;
 import org.steelworks.gpu.generate.Decoder;
 import org.steelworks.gpu.generate.TopLogProbs;
 import org.steelworks.gpu.generate.TorchDecoder;
+import org.steelworks.gpu.generate.WindowDecoder;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.EvaluationKernels;
@@ -27,8 +30,17 @@ import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.tensor.FlatVectors;
 
-/** The libtorch backend, used for GPUs, bf16-mixed, Steel-LLM's variants and CPUs without FMA. */
-record TorchBackend(Digest128 digest, KernelLibrary library, SteelDecoder network, DeviceVectors deviceWeights)
+/**
+ * The libtorch backend, used for GPUs, bf16-mixed, Steel-LLM's variants and CPUs without FMA.
+ *
+ * @param withinWindow decodes the short sequences of a model that needs the general block only beyond its window
+ */
+record TorchBackend(
+        Digest128 digest,
+        KernelLibrary library,
+        SteelDecoder network,
+        Optional<SteelDecoder> withinWindow,
+        DeviceVectors deviceWeights)
         implements Backend {
     static TorchBackend open(ParameterTable table, WeightSource source, ModelDevice device) throws IOException {
         KernelLibrary library = KernelLibrary.open(device.placement());
@@ -50,7 +62,11 @@ record TorchBackend(Digest128 digest, KernelLibrary library, SteelDecoder networ
             } else {
                 deviceWeights = DeviceVectors.upload(library, table, matrixType, reader);
             }
-            return new TorchBackend(digest.digest(), library, network, deviceWeights);
+            Optional<SteelDecoder> withinWindow = network.decoding()
+                    .withinWindow()
+                    .map(plan ->
+                            new SteelDecoder(library, table, device.precision(), Arithmetic.NEWEST, plan.positions()));
+            return new TorchBackend(digest.digest(), library, network, withinWindow, deviceWeights);
         } catch (IOException | RuntimeException e) {
             library.close();
             throw e;
@@ -77,7 +93,12 @@ record TorchBackend(Digest128 digest, KernelLibrary library, SteelDecoder networ
 
     @Override
     public Decoder<?> decoder(long prefixCacheBytes) {
-        return new TorchDecoder(network, deviceWeights, prefixCacheBytes);
+        if (withinWindow.isEmpty()) {
+            return new TorchDecoder(network, deviceWeights, prefixCacheBytes);
+        }
+        return new WindowDecoder(
+                new TorchDecoder(withinWindow.get(), deviceWeights, prefixCacheBytes / 2),
+                new TorchDecoder(network, deviceWeights, prefixCacheBytes / 2));
     }
 
     @Override
@@ -116,6 +137,7 @@ record TorchBackend(Digest128 digest, KernelLibrary library, SteelDecoder networ
     @Override
     public void close() {
         deviceWeights.close();
+        withinWindow.ifPresent(SteelDecoder::close);
         network.close();
         library.close();
     }

@@ -50,7 +50,8 @@ public final class EvaluationKernels {
                 DecoderLayer.dense(model)
                         ? List.of("dense_forward")
                         : List.of("mixture_matrices", "mixture_forward", "added"));
-        if (model.needsGeneralBlock(model.maxPositions())) {
+        // A window alone does not count, so that an earlier release's evaluation of Mistral keeps its fingerprint.
+        if (model.needsGeneralBlock(1)) {
             kernels.addAll(BLOCK_KERNELS);
         }
         return kernels;

@@ -1,6 +1,7 @@
 package org.steelworks.gpu.plan;
 
 import java.util.Collections;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.spec.BlockSpec;
@@ -33,6 +34,14 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
     /** Whether the general block generates. Each sequence then has its own states, which grow with each token. */
     public boolean usesGeneralBlock() {
         return model.needsGeneralBlock(positions);
+    }
+
+    /** The plan for the sequences within the window, if only longer ones need the general block. */
+    public Optional<DecodingPlan> withinWindow() {
+        return usesGeneralBlock() && !model.needsGeneralBlock(1)
+                ? Optional.of(new DecodingPlan(
+                        model, device, precision, model.attention().window()))
+                : Optional.empty();
     }
 
     /**

@@ -29,7 +29,9 @@ public final class InferenceFit {
     /** The estimated peak memory with {@code cacheBytes} bytes of KV caches. */
     public long peakBytes(long cacheBytes) {
         int context = decoding.longestSequence(cacheBytes);
-        return weights + cacheBytes + decoding.workingBytes(batchSize, context, cacheBytes);
+        // A pool keeps its size when its sequences leave the window for the general block.
+        long pool = decoding.withinWindow().filter(DecodingPlan::usesKvPool).isPresent() ? cacheBytes : 0;
+        return weights + cacheBytes + pool + decoding.workingBytes(batchSize, context, cacheBytes);
     }
 
     /** The maximum total KV cache size, including the prefix cache, with which the model fits {@code memory}. */

@@ -6,10 +6,13 @@ import static org.steelworks.core.spec.TrainSpec.Precision.FP32;
 
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.fixture.LayerModels;
 
 class GpuBudgetTest {
     private static final long GIB = 1L << 30;
@@ -96,5 +99,18 @@ class GpuBudgetTest {
         assertThat(trainingFit(8192, null).rejectionReason(gpu, 0)).isPresent();
         assertThat(trainingFit(512, SFT).rejectionReason(GPU_24_GIB, 0).orElseThrow())
                 .contains("lora.rank");
+    }
+
+    @Test
+    void shouldCountAKvPoolBesideTheCachesOfSequencesBeyondTheWindow() {
+        ModelSpec mistral = LayerModels.of(LayerType.FULL_ATTENTION).toBuilder()
+                .blocks(BlockSpec.STANDARD)
+                .build();
+        long caches = 1L << 30;
+
+        assertThat(new InferenceFit(mistral, TrainSpec.Precision.BF16_MIXED, 1).peakBytes(caches)
+                        - new InferenceFit(mistral, TrainSpec.Precision.FP32, 1).peakBytes(caches))
+                .as("only bf16 has a pool, and this model's weights and passes take less than 16 MiB")
+                .isBetween(caches - (16 << 20), caches + (16 << 20));
     }
 }
