@@ -28,6 +28,10 @@ final class PrefixCache<S> {
         this.free = free;
     }
 
+    boolean isEnabled() {
+        return maxBytes > 0;
+    }
+
     /** Caches a finished sequence, evicting the oldest as needed. Frees the sequence if it exceeds the whole budget. */
     void put(S sequence, long bytes) {
         if (bytes > maxBytes) {

@@ -14,6 +14,7 @@ import org.steelworks.gpu.tensor.DeviceTensor;
  */
 final class SequenceState implements AutoCloseable {
     final KvCache cache;
+    final SnapshotPlan snapshots;
     private final int[] tokens;
     private final int topLogProbs;
     private final Chunking chunking;
@@ -23,7 +24,6 @@ final class SequenceState implements AutoCloseable {
     private final List<DeviceTensor> lastHiddenStates = new ArrayList<>();
 
     private int prefilledLength;
-    private int branchPoint;
 
     /**
      * Creates a sequence that is not prefilled yet.
@@ -35,6 +35,7 @@ final class SequenceState implements AutoCloseable {
         this.chunking = chunking;
         this.tokens = tokens;
         this.cache = cache;
+        this.snapshots = new SnapshotPlan(tokens.length);
         this.topLogProbs = topLogProbs;
     }
 
@@ -103,15 +104,6 @@ final class SequenceState implements AutoCloseable {
     /** Like {@link #sharedLength}, but only up to a position to which the cache can return. */
     int reusableLength(SequenceState other) {
         return cache.reusableLength(sharedLength(other));
-    }
-
-    /** The position at which this prompt leaves the most similar earlier one, or 0. */
-    int branchPoint() {
-        return branchPoint;
-    }
-
-    void setBranchPoint(int position) {
-        branchPoint = position;
     }
 
     /**

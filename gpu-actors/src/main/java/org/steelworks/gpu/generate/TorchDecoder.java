@@ -51,7 +51,8 @@ public final class TorchDecoder implements Decoder<SequenceState> {
         int[] prompt = sequence.tokens();
         int from = sequence.prefilledLength();
         int end = decoder.mixesPositions() ? prompt.length : sequence.chunkEnd(from);
-        if (from > 0 && (end == prompt.length || from == sequence.branchPoint())) {
+        // Prompts share only whole chunks and never their last one, so a snapshot moves back to the start of its chunk.
+        if (from > 0 && sequence.snapshots.hasPositionIn(from, end == prompt.length ? end : end - 1)) {
             sequence.cache.snapshot();
         }
         int[] ids = Arrays.copyOfRange(prompt, from, end);
@@ -78,11 +79,7 @@ public final class TorchDecoder implements Decoder<SequenceState> {
 
     private void reusePrefix(SequenceState sequence, Collection<SequenceState> others) {
         if (decoder.needsSnapshots() && sequence.prefilledLength() == 0) {
-            // A third prompt is likely to leave this one where this one leaves another, such as after a system message.
-            List<SequenceState> strangers =
-                    others.stream().filter(other -> other != sequence).toList();
-            SequenceState nearest = prefixCache.longestMatch(strangers, other -> other.sharedLength(sequence), 0);
-            sequence.setBranchPoint(nearest == null ? 0 : nearest.sharedLength(sequence));
+            sequence.snapshots.choose(prefixCache, others, other -> other.sharedLength(sequence));
         }
         SequenceState match =
                 prefixCache.longestMatch(others, other -> other.reusableLength(sequence), sequence.prefilledLength());

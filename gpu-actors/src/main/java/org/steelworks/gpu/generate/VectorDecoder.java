@@ -12,37 +12,25 @@ import org.steelworks.gpu.vector.VectorModel;
 
 /**
  * A decoder backed by the CPU inference model. Results are bit-identical for any batching or chunking, so a prompt can
- * reuse any prefix that a cache still has. For layers that forget, a sequence keeps three snapshots: where its prompt
- * leaves the most similar other one, shortly before the prompt's end, and at that end.
+ * reuse any prefix that a cache still has. Layers that forget have it only at a {@linkplain SnapshotPlan snapshot}.
  */
 public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
-    private static final int SNAPSHOTS = 3;
-
-    /**
-     * The distance of a snapshot from the prompt's end. In the next turn, a chat template may rewrite the tokens that
-     * start an answer, such as the opening of a reasoning block.
-     */
-    private static final int REWRITTEN_TOKENS = 16;
-
-    /** A snapshot that saves fewer tokens is not worth its memory and a further pass. */
-    private static final int MIN_SAVED_TOKENS = 16;
-
     /** A prompt with its KV cache and prefill results. */
     public static final class Sequence {
         private final int[] prompt;
         private final int topLogProbs;
         private final PagedCache cache;
+        private final SnapshotPlan snapshots;
         /** The log-probabilities of the prompt tokens from index 1. */
         private final List<TopLogProbs> promptLogProbs = new ArrayList<>();
         /** The logits after the prompt, or null until prefill is complete. */
         private float[] logits;
-        /** The position at which this prompt leaves the most similar other one, or 0. */
-        private int branchPoint;
 
         private Sequence(int[] prompt, int topLogProbs, PagedCache cache) {
             this.prompt = prompt;
             this.topLogProbs = topLogProbs;
             this.cache = cache;
+            this.snapshots = new SnapshotPlan(prompt.length);
         }
 
         /**
@@ -74,18 +62,16 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
 
     private final VectorModel model;
     private final PrefixCache<Sequence> prefixCache;
-    private final boolean cachesPrefixes;
 
     /** @param prefixCacheBytes the size of the prefix cache in bytes */
     public VectorDecoder(VectorModel model, long prefixCacheBytes) {
         this.model = model;
         this.prefixCache = new PrefixCache<>(prefixCacheBytes, sequence -> {});
-        this.cachesPrefixes = prefixCacheBytes > 0;
     }
 
     /** The most bytes that the cache of a sequence with this many positions takes, with its snapshots. */
     public static long cacheBytes(ModelSpec spec, int positions) {
-        return PagedCache.bytes(spec, positions, SNAPSHOTS);
+        return PagedCache.bytes(spec, positions, SnapshotPlan.MAX_SNAPSHOTS);
     }
 
     @Override
@@ -101,14 +87,12 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
     @Override
     public PrefillResult prefill(Sequence sequence, Collection<Sequence> others, BooleanSupplier cancelled) {
         if (sequence.cache.forgets() && sequence.cache.length() == 0) {
-            // A third prompt is likely to leave this one where this one leaves another, such as after a system message.
-            Sequence nearest = prefixCache.longestMatch(others, sequence::branchFrom, MIN_SAVED_TOKENS - 1);
-            sequence.branchPoint = nearest == null ? 0 : sequence.branchFrom(nearest);
+            sequence.snapshots.choose(prefixCache, others, sequence::branchFrom);
         }
         reusePrefix(sequence, others);
         int[] prompt = sequence.prompt;
         int from = sequence.cache.length();
-        int chunkLength = sequence.cache.chunkEnd(prompt.length, snapshotPositions(sequence)) - from;
+        int chunkLength = sequence.cache.chunkEnd(prompt.length, sequence.snapshots.positions()) - from;
         if (chunkLength > 0) {
             model.forward(
                     List.of(new VectorModel.SequenceChunk(
@@ -128,18 +112,9 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
                 chunkLength, sequence.logits == null ? null : sequence.logits.clone(), sequence.promptLogProbs);
     }
 
-    /** The positions that a sequence keeps reusable. 0 stands for none. */
-    private int[] snapshotPositions(Sequence sequence) {
-        int nextTurn = sequence.prompt.length - REWRITTEN_TOKENS;
-        return new int[] {
-            sequence.branchPoint, cachesPrefixes && nextTurn >= MIN_SAVED_TOKENS ? nextTurn : 0, sequence.prompt.length
-        };
-    }
-
     /** Takes a snapshot if one of its positions is between {@code first} and the cache's length, inclusive. */
     private void snapshotIfReached(Sequence sequence, int first) {
-        if (Arrays.stream(snapshotPositions(sequence))
-                .anyMatch(position -> first <= position && position <= sequence.cache.length())) {
+        if (sequence.snapshots.hasPositionIn(first, sequence.cache.length())) {
             sequence.cache.snapshot();
         }
     }
@@ -151,9 +126,7 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
         }
         int positions = sequence.reusablePrefixLength(match);
         sequence.cache.copyPrefix(match.cache, positions);
-        if (positions < sequence.branchPoint && sequence.branchPoint < positions + MIN_SAVED_TOKENS) {
-            sequence.branchPoint = positions;
-        }
+        sequence.snapshots.onReuse(positions);
         snapshotIfReached(sequence, positions);
         sequence.logits = positions == sequence.prompt.length ? match.logits : null;
         sequence.promptLogProbs.clear();

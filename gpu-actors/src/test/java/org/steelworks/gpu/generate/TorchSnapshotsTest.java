@@ -41,6 +41,16 @@ class TorchSnapshotsTest {
     }
 
     @Test
+    void shouldReuseThePreviousTurnIfItsLastChunkAndMoreAreRewritten() {
+        withDecoders(ALL_LAYERS, (caching, fresh) -> {
+            int[] secondTurn = extended(Arrays.copyOf(SYSTEM, 252), 1, 48);
+            answer(caching, Arrays.copyOf(SYSTEM, 260));
+
+            assertThat(answer(caching, secondTurn)).isEqualTo(new Answer(300 - 128, answer(fresh, secondTurn).logits));
+        });
+    }
+
+    @Test
     void shouldReuseASystemMessageOnceTwoPromptsHaveSharedIt() {
         withDecoders(ALL_LAYERS, (caching, fresh) -> {
             int[] third = extended(SYSTEM, 3, 100);
