@@ -2,6 +2,7 @@ package org.steelworks.checkpoint.huggingface;
 
 import static org.steelworks.core.json.Mappers.JSON;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -19,8 +20,13 @@ import org.steelworks.checkpoint.store.DirectoryStore;
  * @param source the run's {@code model.init}, as a path
  * @param sourceStamp the {@link ModelImport#stamp} of the source at copy time, or empty if the weights were converted
  * @param copyStamp the stamp of the copy
+ * @param lostWrapper whether the copy is only the text model, because the source's multimodal wrapper was not found
  */
-public record InitialModelOrigin(String source, String sourceStamp, String copyStamp) {
+public record InitialModelOrigin(
+        String source,
+        String sourceStamp,
+        String copyStamp,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean lostWrapper) {
     /** The file name in the run folder. */
     public static final String FILE = "start.origin.json";
 
@@ -45,6 +51,14 @@ public record InitialModelOrigin(String source, String sourceStamp, String copyS
             LoggerFactory.getLogger(InitialModelOrigin.class).warn("{} cannot be read and is ignored", file, e);
             return Optional.empty();
         }
+    }
+
+    /** Whether a folder is, or links to, a run's {@code start} that has {@link #lostWrapper}. */
+    public static boolean hasLostWrapper(Path folder) throws IOException {
+        return Files.exists(folder)
+                && of(folder.toRealPath())
+                        .filter(InitialModelOrigin::lostWrapper)
+                        .isPresent();
     }
 
     public void write(Path run) throws IOException {

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.huggingface.ModelWrapper;
 import org.steelworks.checkpoint.huggingface.WeightSource;
@@ -26,6 +27,10 @@ public final class RunWrapper {
     static final String NOT_FOUND = "only the text model is exported, because the starting model was not found."
             + " If it has parts for images, restore it and export the run again";
 
+    static final String LOST_EARLIER = "only the text model is exported, because this run started from another run"
+            + " whose starting model was not found. If that model has parts for images, restore it and train this run"
+            + " again in a new folder";
+
     private RunWrapper() {}
 
     /**
@@ -40,10 +45,10 @@ public final class RunWrapper {
             return Optional.empty();
         }
         if (weights instanceof ModelImport model) {
-            return ModelWrapper.of(model);
+            return of(model, notes);
         }
         if (weights instanceof AdaptedModel adapted) {
-            return ModelWrapper.of(adapted.base());
+            return of(adapted.base(), notes);
         }
         Optional<Path> start = RunInputCopies.initialWeights(run);
         String recorded = start.isPresent() ? "" : FolderRecipe.recorded(run);
@@ -57,6 +62,7 @@ public final class RunWrapper {
         }
         Optional<Path> described = start.filter(folder -> Files.isRegularFile(folder.resolve("config.json")));
         if (described.isPresent() && !ModelWrapper.isIn(described.get())) {
+            noteEarlierLoss(described.get(), notes);
             return Optional.empty();
         }
         if (described.filter(RunInputCopies::hasWeights).isEmpty()) {
@@ -65,6 +71,17 @@ public final class RunWrapper {
         }
         try (ModelImport model = ModelImport.open(described.get(), spec)) {
             return ModelWrapper.of(model);
+        }
+    }
+
+    private static Optional<ModelWrapper> of(ModelImport model, Consumer<String> notes) throws IOException {
+        noteEarlierLoss(model.folder(), notes);
+        return ModelWrapper.of(model);
+    }
+
+    private static void noteEarlierLoss(Path start, Consumer<String> notes) throws IOException {
+        if (InitialModelOrigin.hasLostWrapper(start)) {
+            notes.accept(LOST_EARLIER);
         }
     }
 }

@@ -54,7 +54,9 @@ public final class InitialModelCopy {
                     e);
         }
         Disk.sync(tempFolder);
-        new InitialModelOrigin(source.toString(), stamp, stamp(tempFolder, model)).write(run);
+        new InitialModelOrigin(
+                        source.toString(), stamp, stamp(tempFolder, model), InitialModelOrigin.hasLostWrapper(source))
+                .write(run);
         Disk.rename(tempFolder, run.resolve(RunInputCopies.INITIAL_MODEL_FOLDER));
         Disk.sync(run);
     }

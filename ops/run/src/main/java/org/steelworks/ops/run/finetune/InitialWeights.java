@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.slf4j.LoggerFactory;
@@ -191,13 +192,14 @@ public final class InitialWeights {
                         .isPresent();
         if (unconverted || !isCopied(init.toString(), runDir)) {
             discard(init, copy);
-            new InitialModelOrigin(init.toString(), "", "").write(Disk.createFolders(runDir));
             Path source = StepName.of(init).isPresent() ? runDir.resolve(STEP_FOLDER) : init;
             try (ModelFolder folder = ModelFolder.open(source)) {
-                Optional<ModelWrapper> wrapper = RunWrapper.find(
-                        folder.source(), folder.spec(), RunFolder.of(source), note -> LoggerFactory.getLogger(
-                                        InitialWeights.class)
-                                .warn("{}: {}", init, note));
+                List<String> notes = new ArrayList<>();
+                Optional<ModelWrapper> wrapper =
+                        RunWrapper.find(folder.source(), folder.spec(), RunFolder.of(source), notes::add);
+                notes.forEach(
+                        note -> LoggerFactory.getLogger(InitialWeights.class).warn("{}: {}", init, note));
+                new InitialModelOrigin(init.toString(), "", "", !notes.isEmpty()).write(Disk.createFolders(runDir));
                 ModelCard card = new ModelCard(
                         FOLDER,
                         List.of(folder.provenance()),

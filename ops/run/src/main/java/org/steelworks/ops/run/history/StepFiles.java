@@ -10,9 +10,9 @@ import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
-import org.steelworks.checkpoint.huggingface.ModelWrapper;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.checkpoint.ledger.StepPrefix;
+import org.steelworks.core.family.WrapperFamily;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
@@ -72,7 +72,8 @@ public final class StepFiles {
             run.fetchInitialWeights(listener::note);
             linkStart(run, folder);
         } else if (run.spec().model().init() != null
-                && ModelWrapper.isIn(Path.of(run.spec().model().init()))) {
+                && WrapperFamily.canHold(run.spec().model().spec())
+                && Files.isDirectory(Path.of(run.spec().model().init()))) {
             linkStart(run, folder);
         }
         Files.copy(run.dir().resolve(RunFolder.RECIPE), folder.resolve(RunFolder.RECIPE));
