@@ -45,6 +45,7 @@ public final class CallScanner {
     private String name;
     private int objectStart;
     private int objectEnd;
+    private PythonArguments pythonArguments;
 
     private boolean hasText;
     private boolean afterCall;
@@ -146,6 +147,8 @@ public final class CallScanner {
                 name = head.group(1);
                 objectStart = buffer.length() - 1;
                 depth = 1;
+                pythonArguments = new PythonArguments();
+                pythonArguments.accept(buffer.charAt(objectStart));
                 state = State.OBJECT;
                 return;
             }
@@ -167,7 +170,7 @@ public final class CallScanner {
     private boolean endsObject(char next) {
         return switch (syntax.arguments) {
             case JSON -> endsJson(next);
-            case PYTHON -> next == ')' && !PythonArguments.isIncomplete(buffer.substring(objectStart));
+            case PYTHON -> pythonArguments.accept(next);
             case XML -> XmlArguments.areComplete(buffer, objectStart);
         };
     }

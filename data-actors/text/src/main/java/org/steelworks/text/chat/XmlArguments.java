@@ -2,14 +2,14 @@ package org.steelworks.text.chat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.JsonNodeType;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import java.util.ArrayDeque;
 import java.util.Collections;
-import java.util.EnumSet;
+import java.util.Deque;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -28,14 +28,6 @@ final class XmlArguments {
             "\\s*+<parameter=([^<>\\n]++)>\\n?+(.*?)\\n?</parameter>(?=\\s*+(?:<parameter=|\\z))", Pattern.DOTALL);
 
     private static final int MAX_SCHEMAS = 1000;
-    private static final Map<String, JsonNodeType> TYPES = Map.of(
-            "string", JsonNodeType.STRING,
-            "integer", JsonNodeType.NUMBER,
-            "number", JsonNodeType.NUMBER,
-            "boolean", JsonNodeType.BOOLEAN,
-            "null", JsonNodeType.NULL,
-            "array", JsonNodeType.ARRAY,
-            "object", JsonNodeType.OBJECT);
 
     private XmlArguments() {}
 
@@ -64,41 +56,70 @@ final class XmlArguments {
                     || parameter.group(2).contains("\n<parameter=")) {
                 return Optional.empty();
             }
-            arguments.set(
-                    parameter.group(1),
-                    typed(parameter.group(2), schema.path("properties").path(parameter.group(1)), schema));
+            arguments.set(parameter.group(1), typed(parameter.group(2), schemasOf(parameter.group(1), schema)));
         }
         return Optional.of(arguments);
     }
 
     /** A value is a string unless it is a literal of another type that its schema allows. */
-    private static JsonNode typed(String text, JsonNode schema, JsonNode root) {
-        Set<JsonNodeType> types = EnumSet.noneOf(JsonNodeType.class);
-        collectTypes(schema, root, Collections.newSetFromMap(new IdentityHashMap<>()), types);
-        return PythonArguments.parseLiteral(text)
+    private static JsonNode typed(String text, List<JsonNode> schemas) {
+        JsonNode string = TextNode.valueOf(text);
+        return new PythonLiteral(text)
+                .read()
                 .filter(value -> !value.isTextual())
-                .filter(value -> types.contains(value.getNodeType()) || !types.contains(JsonNodeType.STRING))
-                .orElseGet(() -> TextNode.valueOf(text));
+                .filter(value -> namesTypeOf(value, schemas) || !namesTypeOf(string, schemas))
+                .orElse(string);
     }
 
-    private static void collectTypes(JsonNode schema, JsonNode root, Set<JsonNode> seen, Set<JsonNodeType> types) {
-        if (seen.size() >= MAX_SCHEMAS || !seen.add(schema)) {
-            return;
+    private static boolean namesTypeOf(JsonNode value, List<JsonNode> schemas) {
+        String name = value.getNodeType().name().toLowerCase(Locale.ROOT);
+        for (JsonNode schema : schemas) {
+            JsonNode types = schema.path("type");
+            for (JsonNode type : types.isArray() ? types : List.of(types)) {
+                if (type.asText().equals(name) || (type.asText().equals("integer") && value.isIntegralNumber())) {
+                    return true;
+                }
+            }
+            for (JsonNode listed : schema.has("const") ? List.of(schema.get("const")) : schema.path("enum")) {
+                if (listed.getNodeType() == value.getNodeType()) {
+                    return true;
+                }
+            }
         }
-        JsonNode type = schema.path("type");
-        for (JsonNode name : type.isArray() ? type : List.of(type)) {
-            Optional.ofNullable(TYPES.get(name.asText())).ifPresent(types::add);
+        return false;
+    }
+
+    /** All schemas that may describe a parameter. */
+    private static List<JsonNode> schemasOf(String parameter, JsonNode root) {
+        List<JsonNode> objects = withBranches(List.of(root), root);
+        List<JsonNode> named = objects.stream()
+                .map(object -> object.path("properties").path(parameter))
+                .filter(schema -> !schema.isMissingNode())
+                .toList();
+        return withBranches(
+                named.isEmpty()
+                        ? objects.stream()
+                                .map(object -> object.path("additionalProperties"))
+                                .toList()
+                        : named,
+                root);
+    }
+
+    /** The schemas, and those that they combine or refer to. */
+    private static List<JsonNode> withBranches(List<JsonNode> schemas, JsonNode root) {
+        Set<JsonNode> found = Collections.newSetFromMap(new IdentityHashMap<>());
+        Deque<JsonNode> waiting = new ArrayDeque<>(schemas);
+        while (!waiting.isEmpty() && found.size() < MAX_SCHEMAS) {
+            JsonNode schema = waiting.remove();
+            if (found.add(schema)) {
+                List.of("anyOf", "oneOf", "allOf")
+                        .forEach(keyword -> schema.path(keyword).forEach(waiting::add));
+                String reference = schema.path("$ref").asText();
+                if (reference.equals("#") || reference.startsWith("#/")) {
+                    waiting.add(root.at(reference.substring(1)));
+                }
+            }
         }
-        schema.path("enum").forEach(value -> types.add(value.getNodeType()));
-        if (schema.has("const")) {
-            types.add(schema.get("const").getNodeType());
-        }
-        for (String keyword : List.of("anyOf", "oneOf", "allOf")) {
-            schema.path(keyword).forEach(branch -> collectTypes(branch, root, seen, types));
-        }
-        String reference = schema.path("$ref").asText();
-        if (reference.startsWith("#/")) {
-            collectTypes(root.at(reference.substring(1)), root, seen, types);
-        }
+        return List.copyOf(found);
     }
 }

@@ -3,6 +3,7 @@ package org.steelworks.text.grammar;
 import com.fasterxml.jackson.databind.node.TextNode;
 import java.util.BitSet;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -14,11 +15,11 @@ import java.util.stream.Collectors;
  * all constraints of a schema apply.
  *
  * @param inner the positions in the JSON grammar
- * @param matched how many bytes of {@link #XML_END} the text ends with
+ * @param tail the longest end of the text that starts one of {@link #XML_DELIMITERS}
  */
-record RespelledValue(Spelling spelling, Set<Position> inner, int matched) implements DynamicState {
+record RespelledValue(Spelling spelling, Set<Position> inner, String tail) implements DynamicState {
     enum Spelling {
-        /** A string without quotes or escapes, which does not contain {@link #XML_END}. */
+        /** A string without quotes or escapes, which contains none of {@link #XML_DELIMITERS}. */
         RAW_STRING,
         /** The content of a Python string in single quotes. */
         SINGLE_QUOTED,
@@ -26,6 +27,9 @@ record RespelledValue(Spelling spelling, Set<Position> inner, int matched) imple
     }
 
     static final String XML_END = "</parameter>";
+
+    /** With one of these in a value, the parser would take the call for malformed or end the value early. */
+    private static final List<String> XML_DELIMITERS = List.of(XML_END, "\n<parameter=");
 
     private static final String SPECIAL = "\n\r\t\"\\'";
     /** Equal positions need identical grammars. */
@@ -41,7 +45,7 @@ record RespelledValue(Spelling spelling, Set<Position> inner, int matched) imple
     /** The strings among the values; empty if there are none. */
     static Optional<Grammar> strings(Grammar values, Spelling spelling) {
         return Optional.ofNullable(Position.after(Position.start(values), '"'))
-                .map(inner -> Grammar.computed(new RespelledValue(spelling, inner, 0), 0));
+                .map(inner -> Grammar.computed(new RespelledValue(spelling, inner, ""), 0));
     }
 
     /** The values that are not strings, as JSON; empty if there are none. */
@@ -56,7 +60,7 @@ record RespelledValue(Spelling spelling, Set<Position> inner, int matched) imple
         return Optional.of(
                 others.size() == start.size()
                         ? values
-                        : Grammar.computed(new RespelledValue(Spelling.JSON, others, 0), 1));
+                        : Grammar.computed(new RespelledValue(Spelling.JSON, others, ""), 1));
     }
 
     @Override
@@ -67,17 +71,30 @@ record RespelledValue(Spelling spelling, Set<Position> inner, int matched) imple
         }
         BitSet boundaries = Position.byteRangeBoundaries(inner);
         boundaries.set(' ');
-        (SPECIAL + '<' + XML_END.charAt(matched)).chars().forEach(value -> boundaries.set(value, value + 2));
+        SPECIAL.chars().forEach(value -> boundaries.set(value, value + 2));
+        XML_DELIMITERS.stream()
+                .flatMapToInt(String::chars)
+                .filter(value -> !tailAfter((char) value).isEmpty())
+                .forEach(value -> boundaries.set(value, value + 2));
         for (int low = 0; low < Position.BYTE_VALUES; low = boundaries.nextSetBit(low + 1)) {
             Set<Position> next = read((char) low);
-            int nextMatched = spelling != Spelling.RAW_STRING
-                    ? 0
-                    : low == XML_END.charAt(matched) ? matched + 1 : low == '<' ? 1 : 0;
-            if (next != null && nextMatched < XML_END.length()) {
-                Position rest = new Position(new RespelledValue(spelling, next, nextMatched), continuation);
+            String nextTail = tailAfter((char) low);
+            if (next != null && !XML_DELIMITERS.contains(nextTail)) {
+                Position rest = new Position(new RespelledValue(spelling, next, nextTail), continuation);
                 into.push(new Position(spelled(low, boundaries.nextSetBit(low + 1) - 1), 0, rest));
             }
         }
+    }
+
+    private String tailAfter(char value) {
+        String text = spelling == Spelling.RAW_STRING ? tail + value : "";
+        for (int start = 0; start < text.length(); start++) {
+            String end = text.substring(start);
+            if (XML_DELIMITERS.stream().anyMatch(delimiter -> delimiter.startsWith(end))) {
+                return end;
+            }
+        }
+        return "";
     }
 
     /** Returns the positions after a byte of the value, or null if the value cannot have it here. */

@@ -3,11 +3,15 @@ package org.steelworks.text.chat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class CallScannerTest {
     private static final String CALL = "<tool_call>\n{\"name\": \"tide\", \"arguments\": {\"at\": 1.50}}\n</tool_call>";
@@ -22,9 +26,10 @@ class CallScannerTest {
             CallFormat.Arguments.XML);
     private static final CallFormat PYTHON =
             new CallFormat("<calls>[", "", "]</calls>", ", ", CallFormat.Arguments.PYTHON);
-    private static final JsonNode SCHEMA = PythonArguments.parseLiteral(
+    private static final JsonNode SCHEMA = new PythonLiteral(
                     "{'$defs': {'code': {'enum': ['1', '2']}}, 'properties': {'port': {'type': 'string'}, 'at': {'type': 'number'},"
                             + " 'code': {'$ref': '#/$defs/code'}, 'note': {'anyOf': [{'type': 'string'}, {'type': 'null'}]}, 'high': {'type': ['boolean']}}}")
+            .read()
             .orElseThrow();
 
     private static String xml(String... namesAndValues) {
@@ -39,31 +44,35 @@ class CallScannerTest {
     private static String scan(CallFormat format, int maxCalls, String answer) {
         Set<String> results = new HashSet<>();
         for (int chunkSize = 1; chunkSize <= answer.length(); chunkSize++) {
-            StringBuilder parts = new StringBuilder();
-            CallScanner scanner = new CallScanner(
-                    List.of(format), Map.of("tide", SCHEMA), ReasoningTags.ANGLE, maxCalls, new CallScanner.Listener() {
-                        @Override
-                        public void text(String text) {
-                            parts.append(text);
-                        }
-
-                        @Override
-                        public void call(String name, String arguments) {
-                            parts.append('[')
-                                    .append(name)
-                                    .append(' ')
-                                    .append(arguments)
-                                    .append(']');
-                        }
-                    });
-            for (int offset = 0; offset < answer.length(); offset += chunkSize) {
-                scanner.accept(answer.substring(offset, Math.min(answer.length(), offset + chunkSize)));
-            }
-            scanner.end(true);
-            results.add(parts.toString());
+            results.add(scan(format, maxCalls, SCHEMA, answer, chunkSize));
         }
         assertThat(results).hasSize(1);
         return results.iterator().next();
+    }
+
+    private static String scan(CallFormat format, int maxCalls, JsonNode schema, String answer, int chunkSize) {
+        StringBuilder parts = new StringBuilder();
+        CallScanner scanner = new CallScanner(
+                List.of(format), Map.of("tide", schema), ReasoningTags.ANGLE, maxCalls, new CallScanner.Listener() {
+                    @Override
+                    public void text(String text) {
+                        parts.append(text);
+                    }
+
+                    @Override
+                    public void call(String name, String arguments) {
+                        parts.append('[')
+                                .append(name)
+                                .append(' ')
+                                .append(arguments)
+                                .append(']');
+                    }
+                });
+        for (int offset = 0; offset < answer.length(); offset += chunkSize) {
+            scanner.accept(answer.substring(offset, Math.min(answer.length(), offset + chunkSize)));
+        }
+        scanner.end(true);
+        return parts.toString();
     }
 
     @Test
@@ -92,6 +101,34 @@ class CallScannerTest {
                 .isEqualTo("[tide {\"port\": \"St John's (N)\", \"at\": -1.50}][tide {}]Done.");
         assertThat(scan(PYTHON, 9, "<calls>[tide(a=[True, null, (1, 2)], b={'c': \"\\u00e9\\n\\d)\"})]</calls>"))
                 .isEqualTo("[tide {\"a\": [true, null, [1, 2]], \"b\": {\"c\": \"é\\n\\\\d)\"}}]");
+    }
+
+    @Test
+    void shouldKeepUnescapedQuotesInsideAPythonString() {
+        assertThat(scan(PYTHON, 9, "<calls>[tide(port='print('a')', note='x = ['b', 'c']')]</calls>"))
+                .isEqualTo("[tide {\"port\": \"print('a')\", \"note\": \"x = ['b', 'c']\"}]");
+    }
+
+    /** A scan that parses the call again at each bracket reads 10^11 characters here. */
+    @Test
+    void shouldReadAPythonStringFullOfBrackets() {
+        String code = "f()".repeat(250_000);
+
+        assertThat(scan(PYTHON, 9, SCHEMA, "<calls>[tide(port=\"" + code + "\")]</calls>", 1))
+                .isEqualTo("[tide {\"port\": \"" + code + "\"}]");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{'additionalProperties': {'type': 'string'}}",
+                "{'$ref': '#/$defs/a', '$defs': {'a': {'properties': {'at': {'type': 'string'}}}}}",
+                "{'allOf': [{'required': ['at']}, {'properties': {'at': {'type': 'string'}}}]}",
+                "{'properties': {'at': {'type': ['string', 'integer']}}}"
+            })
+    void shouldKeepAnXmlValueAStringWhereverTheSchemaSaysSo(String schema) throws IOException {
+        assertThat(scan(XML, 9, new ObjectMapper().readTree(schema.replace('\'', '"')), xml("at", "1.5"), 1))
+                .isEqualTo("[tide {\"at\": \"1.5\"}]");
     }
 
     @Test

@@ -22,6 +22,7 @@ class ArgumentGrammarTest {
             quoteCharacter = '`',
             value = {
                 "XML | {'type': 'string'} | `é \"a\"\\ </p>\n` | a</parameter>b",
+                "XML | {'type': 'string'} | `a\n<p <parameter=b>` | `a\n\n<parameter=b>`",
                 "XML | {'enum': ['low', 3]} | low | \"low\"",
                 "XML | {'enum': ['low', 3]} | 3 | 4",
                 "XML | {'type': 'string', 'pattern': '^[0-9]{2}$'} | 42 | 421",

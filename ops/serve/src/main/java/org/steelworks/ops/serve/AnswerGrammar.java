@@ -231,29 +231,14 @@ final class AnswerGrammar {
     }
 
     private Grammar arguments(RequestFields function, CallFormat.Arguments syntax) {
-        return switch (syntax) {
-            case JSON -> jsonArguments(function);
-            case PYTHON -> arguments(function, ArgumentGrammar.PYTHON);
-            case XML -> arguments(function, ArgumentGrammar.XML);
-        };
-    }
-
-    private Grammar arguments(RequestFields function, ArgumentGrammar syntax) {
-        if (!tools.required() && !function.flag("strict")) {
-            return syntax.any();
-        }
+        boolean isFree = !tools.required() && !function.flag("strict");
         JsonNode schema =
                 function.node("parameters").filter(given -> !given.isEmpty()).orElse(NO_PARAMETERS);
-        return compiled(function.path("parameters"), () -> compiler.compileArguments(schema, syntax));
-    }
-
-    private Grammar jsonArguments(RequestFields function) {
-        if (!tools.required() && !function.flag("strict")) {
-            return JsonGrammar.OBJECT;
-        }
-        return function.node("parameters")
-                .filter(schema -> !schema.isEmpty())
-                .map(schema -> compiled(function.path("parameters"), () -> compiler.compileObject(schema)))
-                .orElse(literal("{}"));
+        return compiled(function.path("parameters"), () -> switch (syntax) {
+            case JSON -> isFree ? JsonGrammar.OBJECT : compiler.compileObject(schema);
+            case PYTHON ->
+                isFree ? ArgumentGrammar.PYTHON.any() : compiler.compileArguments(schema, ArgumentGrammar.PYTHON);
+            case XML -> isFree ? ArgumentGrammar.XML.any() : compiler.compileArguments(schema, ArgumentGrammar.XML);
+        });
     }
 }
