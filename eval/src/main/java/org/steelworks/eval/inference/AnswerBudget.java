@@ -12,6 +12,7 @@ public final class AnswerBudget implements Generator.TokenListener {
 
     private final StringBuilder text = new StringBuilder();
     private final TextStream stream;
+    private final ReasoningTags modelTags;
     private final int maxReasoningTokens;
     private final int maxAnswerTokens;
     private boolean reasoningStarted;
@@ -21,6 +22,7 @@ public final class AnswerBudget implements Generator.TokenListener {
     /** @param startsInReasoning whether the prompt has opened the reasoning block */
     public AnswerBudget(Tokenizer tokenizer, boolean startsInReasoning, int maxReasoningTokens, int maxAnswerTokens) {
         this.stream = new TextStream(tokenizer, text::append);
+        this.modelTags = tokenizer.reasoningTags();
         this.reasoningStarted = startsInReasoning;
         this.maxReasoningTokens = maxReasoningTokens;
         this.maxAnswerTokens = maxAnswerTokens;
@@ -30,10 +32,10 @@ public final class AnswerBudget implements Generator.TokenListener {
     public boolean onToken(Completion.Token token) {
         int oldLength = text.length();
         stream.onToken(token);
-        ReasoningTags tags = ReasoningTags.atStartOf(text.toString()).orElse(ReasoningTags.ANGLE);
+        ReasoningTags tags = modelTags.in(text.toString());
         int searchStart = oldLength - tags.close().length();
         usedTokens++;
-        reasoningStarted = reasoningStarted || text.toString().stripLeading().startsWith(tags.open());
+        reasoningStarted = reasoningStarted || tags.areAtStartOf(text.toString());
         if (reasoningStarted && !reasoningEnded && text.indexOf(tags.close(), searchStart) >= 0) {
             reasoningEnded = true;
             usedTokens = 0;

@@ -1,5 +1,6 @@
 package org.steelworks.eval.inference;
 
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.steelworks.gpu.generate.Completion;
@@ -10,6 +11,7 @@ import org.steelworks.text.tokens.Tokenizer;
 /** Streams the text of an answer during generation. Omits special tokens except the reasoning tags. */
 final class TextStream implements Generator.TokenListener {
     private final Tokenizer tokenizer;
+    private final List<String> tags;
     private final Detokenizer detokenizer;
     private final Consumer<String> onText;
 
@@ -19,6 +21,7 @@ final class TextStream implements Generator.TokenListener {
 
     TextStream(Tokenizer tokenizer, Detokenizer detokenizer, Consumer<String> onText) {
         this.tokenizer = tokenizer;
+        this.tags = tags(tokenizer);
         this.detokenizer = detokenizer;
         this.onText = onText;
     }
@@ -31,7 +34,7 @@ final class TextStream implements Generator.TokenListener {
 
     /** The text of a finished answer. */
     static String decode(Tokenizer tokenizer, int[] ids) {
-        if (ReasoningTags.ALL.stream().noneMatch(tokenizer.specialTokens().byText()::containsKey)) {
+        if (tags(tokenizer).stream().noneMatch(tokenizer.specialTokens().byText()::containsKey)) {
             return tokenizer.decode(ids, true);
         }
         StringBuilder decoded = new StringBuilder();
@@ -41,8 +44,13 @@ final class TextStream implements Generator.TokenListener {
         return decoded.toString();
     }
 
+    private static List<String> tags(Tokenizer tokenizer) {
+        ReasoningTags tags = tokenizer.reasoningTags();
+        return List.of(tags.open(), tags.close());
+    }
+
     private void add(int id) {
-        for (String tag : ReasoningTags.ALL) {
+        for (String tag : tags) {
             if (tokenizer.specialTokens().byText().getOrDefault(tag, -1) == id) {
                 emit(detokenizer.flush() + tag);
                 return;

@@ -21,6 +21,7 @@ import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatRequest;
+import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -32,6 +33,9 @@ final class ChatAnswers {
     private static final String NO_ANSWER = "no_answer";
     static final String CUT_OFF = "cut_off";
     private static final String STARTS_IN_REASONING = "starts_in_reasoning";
+
+    /** Absent for {@link ReasoningTags#ANGLE}. */
+    private static final String REASONING_TAGS = "reasoning_tags";
 
     private static final ChatMessage SYSTEM = new ChatMessage("system", "You are a helpful assistant.");
     /**
@@ -148,6 +152,9 @@ final class ChatAnswers {
                 if (question.endsInReasoningBlock) {
                     line.put(STARTS_IN_REASONING, true);
                 }
+                if (tokenizer.reasoningTags() != ReasoningTags.ANGLE) {
+                    line.put(REASONING_TAGS, tokenizer.reasoningTags().name());
+                }
                 sink.accept(line);
             }
         });
@@ -207,8 +214,10 @@ final class ChatAnswers {
 
     /** The response without its reasoning. */
     static String answer(ObjectNode line) {
-        return FinalAnswer.of(FinalAnswer.withOpeningTag(
-                response(line), line.path(STARTS_IN_REASONING).asBoolean()));
+        return FinalAnswer.of(
+                FinalAnswer.withOpeningTag(
+                        response(line), line.path(STARTS_IN_REASONING).asBoolean()),
+                ReasoningTags.valueOf(line.path(REASONING_TAGS).asText(ReasoningTags.ANGLE.name())));
     }
 
     static TaskScore score(String name, String alias, List<ObjectNode> lines, long available, int fewShot) {

@@ -77,7 +77,8 @@ final class ExamplesRun implements TaskRun {
             ExampleOptions options,
             PromptMappers mappers)
             throws IOException {
-        ModelLabels labels = new ModelLabels(data, model.classes());
+        ModelLabels labels =
+                new ModelLabels(data.withoutReasoningIn(model.tokenizer().reasoningTags()), model.classes());
         this.data = labels.respelled();
         this.model = model;
         this.reward = reward;

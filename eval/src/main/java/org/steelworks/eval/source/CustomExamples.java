@@ -22,6 +22,8 @@ import org.steelworks.eval.task.reward.ExactMatch;
 import org.steelworks.eval.task.reward.ExampleReward;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ParsedConversation;
+import org.steelworks.text.chat.Reasoning;
+import org.steelworks.text.chat.ReasoningTags;
 
 /**
  * User-supplied questions with answers, read with the formats and column rules of {@code steel finetune}. For a folder,
@@ -68,6 +70,23 @@ public record CustomExamples(
         public String expected() {
             return accepted.texts().get(0);
         }
+    }
+
+    /** Removes reasoning in a model's own tags from the references. Reading removes only {@link ReasoningTags#ANGLE}. */
+    public CustomExamples withoutReasoningIn(ReasoningTags tags) {
+        if (tags == ReasoningTags.ANGLE) {
+            return this;
+        }
+        List<Question> stripped = questions.stream()
+                .map(question -> new Question(
+                        question.location,
+                        question.conversation,
+                        question.row,
+                        question.pair,
+                        question.accepted.map(
+                                text -> Reasoning.split(text, false, tags).answer())))
+                .toList();
+        return new CustomExamples(stripped, available, notes, answerColumn);
     }
 
     /**

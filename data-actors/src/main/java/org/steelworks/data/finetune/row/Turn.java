@@ -79,7 +79,7 @@ final class Turn {
     /** Adds reasoning to an assistant turn, unless its content already starts with a reasoning tag. Ignores null. */
     void addReasoning(RowValue sourceField) {
         boolean isText = sourceField != null && sourceField.node().isTextual() && !sourceField.isEmpty();
-        if (isText && hasRole(ASSISTANT) && ReasoningTags.atStartOf(content()).isEmpty()) {
+        if (isText && hasRole(ASSISTANT) && !ReasoningTags.ANGLE.areAtStartOf(content())) {
             String text = requireEncodable(sourceField.scalar().strip(), sourceField);
             if (reasoning.indexOf(text) != 0) {
                 reasoning.append(reasoning.isEmpty() ? "" : "\n\n").append(text);

@@ -52,15 +52,12 @@ public record ChatMessage(
     }
 
     /** The same message, in which a closed reasoning block at the start of an answer has become its reasoning. */
-    ChatMessage withSeparateReasoning() {
-        if (!role.equals("assistant")
-                || !reasoning.isEmpty()
-                || ReasoningTags.atStartOf(content)
-                        .filter(tags -> content.contains(tags.close()))
-                        .isEmpty()) {
+    ChatMessage withSeparateReasoning(ReasoningTags modelTags) {
+        ReasoningTags tags = modelTags.in(content);
+        if (!role.equals("assistant") || !tags.areAtStartOf(content) || !content.contains(tags.close())) {
             return this;
         }
-        Reasoning parts = Reasoning.split(content, false);
+        Reasoning parts = Reasoning.split(content, false, tags);
         return withReasoning(parts.text()).withContent(parts.answer());
     }
 

@@ -75,7 +75,7 @@ public final class ChatRenderer {
     public ChatRequest adapt(ChatRequest request) {
         if (reasoningTags() == ReasoningTags.SQUARE) {
             List<ChatMessage> messages = request.messages().stream()
-                    .map(ChatMessage::withSeparateReasoning)
+                    .map(message -> message.withSeparateReasoning(reasoningTags()))
                     .toList();
             return toolSupport.adapt(new ChatRequest(messages, request.tools(), request.options()));
         }

@@ -36,9 +36,7 @@ final class LayoutRule {
                 : first(List.of(standard.resultRole(), "environment"), role -> probe.apply(
                                 new MessageLayout(tools, calls, role, standard.thoughts()))
                         .rendersResult(List.of(CallFormat.PROBE), "", ""));
-        boolean hasSquareTags = addedTokens.contains(ReasoningTags.SQUARE.close())
-                && !addedTokens.contains(ReasoningTags.ANGLE.close());
-        Thoughts thoughts = hasSquareTags
+        Thoughts thoughts = ReasoningTags.of(addedTokens::contains) == ReasoningTags.SQUARE
                 ? Thoughts.SQUARE_TAGS
                 : first(List.of(Thoughts.REASONING_CONTENT, Thoughts.THINKING), place -> probe.apply(
                                 new MessageLayout(tools, calls, resultRole, place))

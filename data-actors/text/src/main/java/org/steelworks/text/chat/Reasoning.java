@@ -17,8 +17,12 @@ public record Reasoning(String text, String answer) {
 
     /** @param startsInReasoning whether the prompt has opened the block */
     public static Reasoning split(String output, boolean startsInReasoning) {
+        return split(output, startsInReasoning, ReasoningTags.ANGLE);
+    }
+
+    /** Like {@link #split(String, boolean)}, for a block in these tags. */
+    public static Reasoning split(String output, boolean startsInReasoning, ReasoningTags tags) {
         String rest = output.stripLeading();
-        ReasoningTags tags = ReasoningTags.atStartOf(rest).orElse(ReasoningTags.ANGLE);
         if (rest.startsWith(tags.open())) {
             rest = rest.substring(tags.open().length());
         } else if (!startsInReasoning) {

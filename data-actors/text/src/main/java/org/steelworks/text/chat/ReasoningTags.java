@@ -1,7 +1,7 @@
 package org.steelworks.text.chat;
 
 import java.util.List;
-import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** The tags around a model's reasoning. */
@@ -23,10 +23,22 @@ public enum ReasoningTags {
         this.close = close;
     }
 
-    /** The tags of the reasoning block with which an output starts, if it starts with one. */
-    public static Optional<ReasoningTags> atStartOf(String output) {
-        String start = output.stripLeading();
-        return Stream.of(values()).filter(tags -> start.startsWith(tags.open)).findFirst();
+    /**
+     * A model's tags. They are square only if the model has no other ones.
+     *
+     * @param isToken whether a text is one of the tokenizer's added tokens
+     */
+    public static ReasoningTags of(Predicate<String> isToken) {
+        return isToken.test(SQUARE.close) && !isToken.test(ANGLE.close) ? SQUARE : ANGLE;
+    }
+
+    /** The tags of a text by or for a model with these tags. Data may have {@link #ANGLE} for every model. */
+    public ReasoningTags in(String text) {
+        return areAtStartOf(text) ? this : ANGLE;
+    }
+
+    public boolean areAtStartOf(String text) {
+        return text.stripLeading().startsWith(open);
     }
 
     public String open() {

@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
 import org.steelworks.text.bpe.ByteLevelBpe;
 import org.steelworks.text.chat.ChatRenderer;
 import org.steelworks.text.chat.ModelTemplate;
+import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.chat.SpecialTokenMatcher;
 import org.steelworks.text.chat.template.value.MarkedText;
 
@@ -174,6 +175,12 @@ public final class Tokenizer implements AutoCloseable {
     public ChatRenderer renderer(ModelTemplate template) {
         return new ChatRenderer(
                 template, specialTokens().byText().keySet(), specialTokens().nonSpecialAdded());
+    }
+
+    /** The tags in which the model would reason. */
+    public ReasoningTags reasoningTags() {
+        return ReasoningTags.of(text -> specialTokens().byText().containsKey(text)
+                || specialTokens().nonSpecialAdded().contains(text));
     }
 
     /** Encodes a rendered conversation. Special-token strings inside messages are encoded as plain text. */

@@ -124,7 +124,7 @@ class MessageLayoutTest {
                     }
                 });
 
-        Reasoning reasoning = Reasoning.split(output, Reasoning.endsWithOpenTag(prompt));
+        Reasoning reasoning = Reasoning.split(output, Reasoning.endsWithOpenTag(prompt), renderer.reasoningTags());
         scanner.accept(reasoning.answer());
         scanner.end(true);
 

@@ -1,6 +1,7 @@
 package org.steelworks.eval.task.answer;
 
 import org.steelworks.text.chat.Reasoning;
+import org.steelworks.text.chat.ReasoningTags;
 
 /** Strips the reasoning block from a model output or a reference answer before they are compared. */
 public final class FinalAnswer {
@@ -14,6 +15,14 @@ public final class FinalAnswer {
         int close = text.indexOf(Reasoning.CLOSE);
         boolean lacksOpening = close >= 0 && text.lastIndexOf(Reasoning.OPEN, close) < 0;
         return Reasoning.split(text, lacksOpening).answer();
+    }
+
+    /** Like {@link #of(String)}, for a text by or for a model with these tags. */
+    public static String of(String text, ReasoningTags modelTags) {
+        ReasoningTags tags = modelTags.in(text);
+        return tags == ReasoningTags.ANGLE
+                ? of(text)
+                : Reasoning.split(text, false, tags).answer();
     }
 
     /**

@@ -210,7 +210,8 @@ public final class ChatCommand implements Callable<Integer> {
         out.flush();
         conversation.addAssistantMessage(
                 reply.toString(),
-                constraint.isEmpty() && languageModel.chat().opensReasoning(new ChatRequest(conversation.messages())));
+                constraint.isEmpty() && languageModel.chat().opensReasoning(new ChatRequest(conversation.messages())),
+                languageModel.tokenizer().reasoningTags());
         if (!note.isEmpty()) {
             err().println(note);
         }

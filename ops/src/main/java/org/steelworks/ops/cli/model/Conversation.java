@@ -56,12 +56,10 @@ final class Conversation {
      *
      * @param startsInReasoning whether the prompt has already opened the reasoning block
      */
-    void addAssistantMessage(String output, boolean startsInReasoning) {
+    void addAssistantMessage(String output, boolean startsInReasoning, ReasoningTags modelTags) {
         String text = FinalAnswer.withOpeningTag(output, startsInReasoning);
-        String missingTag = ReasoningTags.atStartOf(text)
-                .filter(tags -> !text.contains(tags.close()))
-                .map(tags -> "\n" + tags.close())
-                .orElse("");
+        ReasoningTags tags = modelTags.in(text);
+        String missingTag = tags.areAtStartOf(text) && !text.contains(tags.close()) ? "\n" + tags.close() : "";
         turns.add(new ChatMessage(ASSISTANT, text + missingTag));
     }
 

@@ -102,8 +102,8 @@ record BeforeAndAfter(
      * Formats an answer for the console without its reasoning, which would fill the line. The full text is in
      * summary.json.
      */
-    private static String displayAnswer(String text) {
-        String answer = FinalAnswer.of(text);
+    private String displayAnswer(String text) {
+        String answer = FinalAnswer.of(text, after.tags());
         return answer.isBlank() && !text.isBlank() ? "(only reasoning, no answer)" : truncateForDisplay(answer);
     }
 

@@ -31,6 +31,7 @@ import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.run.finetune.TuningExamples;
 import org.steelworks.ops.workflow.train.LocalDevices;
 import org.steelworks.text.chat.ChatRequest;
+import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 
 /**
@@ -41,6 +42,7 @@ import org.steelworks.text.chat.template.value.RefusedConversation;
  * @param classes the classes to which the answers are constrained, or empty for free text
  * @param chrF the score of free-text SFT answers, and otherwise null
  * @param pairs for DPO, the likelihoods of the scored pairs by their index among the held-out pairs
+ * @param tags the model's reasoning tags
  */
 record HeldOutAnswers(
         boolean scored,
@@ -48,7 +50,8 @@ record HeldOutAnswers(
         List<Answer> answers,
         List<String> classes,
         Double chrF,
-        Map<Integer, PairLikelihood> pairs) {
+        Map<Integer, PairLikelihood> pairs,
+        ReasoningTags tags) {
     /** The number of answers to show. They are generated even if the time is up. */
     static final int DISPLAY_COUNT = 3;
 
@@ -70,9 +73,10 @@ record HeldOutAnswers(
     record Answer(int question, String text, int tokens, double probability) {}
 
     HeldOutAnswers {
-        // Earlier releases stored neither of these.
+        // Earlier releases stored none of these.
         classes = classes == null ? List.of() : classes;
         pairs = pairs == null ? Map.of() : pairs;
+        tags = tags == null ? ReasoningTags.ANGLE : tags;
     }
 
     /** Generates the initial model's answers to as many held-out questions as the time limit allows. */
@@ -88,9 +92,10 @@ record HeldOutAnswers(
             } else if (kind.isFineTuning() && run.examples().template().equals(ExamplesSpec.PLAIN)) {
                 model.usePlainFormat();
             }
+            ReasoningTags tags = model.tokenizer().reasoningTags();
             List<Integer> lengths = new ArrayList<>();
             for (ExampleSplit.Question question : questions) {
-                lengths.add(model.tokenizer().encodeLiterally(FinalAnswer.of(question.answer())).length);
+                lengths.add(model.tokenizer().encodeLiterally(FinalAnswer.of(question.answer(), tags)).length);
             }
             Collections.sort(lengths);
             boolean scored = kind.imitatesAnswers()
@@ -113,7 +118,8 @@ record HeldOutAnswers(
                         HeldOutScoring.classify(model, classes, questions, usable, seconds),
                         classes,
                         null,
-                        Map.of());
+                        Map.of(),
+                        tags);
             }
             int count = Math.min(
                     usable.size(),
@@ -125,7 +131,8 @@ record HeldOutAnswers(
                     answers,
                     classes,
                     kind.imitatesAnswers() ? HeldOutScoring.chrF(model, questions, answers, maxTokens) : null,
-                    HeldOutScoring.pairs(model, run, index -> true, seconds));
+                    HeldOutScoring.pairs(model, run, index -> true, seconds),
+                    tags);
         }
     }
 
@@ -145,15 +152,16 @@ record HeldOutAnswers(
                     trained,
                     classes,
                     chrF == null ? null : HeldOutScoring.chrF(model, questions, trained, maxTokens),
-                    HeldOutScoring.pairs(model, run, pairs::containsKey, seconds));
+                    HeldOutScoring.pairs(model, run, pairs::containsKey, seconds),
+                    tags);
         }
     }
 
     /** Counts the answers that equal an accepted one, ignoring reasoning and surrounding white space. */
     long exactMatches(List<ExampleSplit.Question> questions) {
-        List<AcceptedAnswers> accepted = HeldOutScoring.accepted(questions, classes.isEmpty());
+        List<AcceptedAnswers> accepted = HeldOutScoring.accepted(questions, classes.isEmpty(), tags);
         return answers.stream()
-                .filter(answer -> accepted.get(answer.question()).accepts(FinalAnswer.of(answer.text())))
+                .filter(answer -> accepted.get(answer.question()).accepts(FinalAnswer.of(answer.text(), tags)))
                 .count();
     }
 
@@ -250,8 +258,11 @@ record HeldOutAnswers(
         IntSummaryStatistics lengths = new IntSummaryStatistics();
         for (ExampleSplit.Question question : questions) {
             String text = question.answer();
-            String reasoning =
-                    text.substring(0, text.length() - FinalAnswer.of(text).length());
+            String reasoning = text.substring(
+                    0,
+                    text.length()
+                            - FinalAnswer.of(text, model.tokenizer().reasoningTags())
+                                    .length());
             lengths.accept(model.tokenizer().encodeLiterally(reasoning).length);
         }
         return lengths;

@@ -27,6 +27,7 @@ import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatRequest;
+import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Measures a model on held-out classes, free text and preference pairs. */
@@ -88,19 +89,21 @@ final class HeldOutScoring {
      *
      * @param joinsRows whether all rows with the same prompt give references
      */
-    static List<AcceptedAnswers> accepted(List<ExampleSplit.Question> questions, boolean joinsRows) {
+    static List<AcceptedAnswers> accepted(
+            List<ExampleSplit.Question> questions, boolean joinsRows, ReasoningTags tags) {
+        UnaryOperator<String> finalAnswer = text -> FinalAnswer.of(text, tags);
         Map<List<ChatMessage>, AcceptedAnswers> byPrompt = new HashMap<>();
         for (ExampleSplit.Question question : questions) {
             if (joinsRows && question.accepted().isFreeText()) {
                 byPrompt.merge(
                         question.prompt(),
-                        question.accepted().map(FinalAnswer::of),
+                        question.accepted().map(finalAnswer),
                         (known, more) -> known.with(more.texts()));
             }
         }
         return questions.stream()
                 .map(question -> byPrompt.getOrDefault(
-                        question.prompt(), question.accepted().map(FinalAnswer::of)))
+                        question.prompt(), question.accepted().map(finalAnswer)))
                 .toList();
     }
 
@@ -117,12 +120,12 @@ final class HeldOutScoring {
             int[] ids = tokenizer.encodeLiterally(reference);
             return ids.length > maxTokens ? tokenizer.decode(Arrays.copyOf(ids, maxTokens), false) : reference;
         };
-        List<AcceptedAnswers> accepted = accepted(questions, true);
+        List<AcceptedAnswers> accepted = accepted(questions, true, tokenizer.reasoningTags());
         Set<List<ChatMessage>> scored = new HashSet<>();
         for (HeldOutAnswers.Answer answer : answers) {
             if (scored.add(questions.get(answer.question()).prompt())) {
                 chrF.add(
-                        FinalAnswer.of(answer.text()),
+                        FinalAnswer.of(answer.text(), tokenizer.reasoningTags()),
                         accepted.get(answer.question()).map(cut).texts());
             }
         }

@@ -47,8 +47,8 @@ record TaskReport(List<String> lines, ObjectNode json) {
         List<ClassReport.Prediction> predictions = new ArrayList<>();
         for (HeldOutAnswers.Answer answer : after.answers()) {
             ExampleSplit.Question question = questions.get(answer.question());
-            predictions.add(
-                    new ClassReport.Prediction(question.prompt(), FinalAnswer.of(question.answer()), answer.text()));
+            predictions.add(new ClassReport.Prediction(
+                    question.prompt(), FinalAnswer.of(question.answer(), after.tags()), answer.text()));
         }
         ClassReport report = new ClassReport(after.classes(), predictions, Optional.of(baseline));
         addAccuracy(
@@ -58,7 +58,7 @@ record TaskReport(List<String> lines, ObjectNode json) {
                 report.accuracy());
         lines.addAll(report.lines());
         List<String> expected = questions.stream()
-                .map(question -> FinalAnswer.of(question.answer()))
+                .map(question -> FinalAnswer.of(question.answer(), after.tags()))
                 .toList();
         ClassReport.unseenWarning(after.classes(), expected).ifPresent(lines::add);
         report.baselineAccuracy().orElseThrow().metrics("baseline_accuracy").forEach(json::put);

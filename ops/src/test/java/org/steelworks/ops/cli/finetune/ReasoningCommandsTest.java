@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.serve.ScriptedModel;
 import org.steelworks.ops.testkit.TinyModel;
@@ -43,6 +44,23 @@ class ReasoningCommandsTest {
                         .at("/resps/0/0")
                         .asText())
                 .isEqualTo("ok");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldStripSquareTagsOnlyIfTheyAreTokensOfTheModel(boolean hasTokens) throws IOException {
+        Path model = ScriptedModel.write(
+                folder.resolve("model"),
+                "{% for m in messages %}{{ m.content }}<|im_end|>{% endfor %}",
+                Set.of("[THINK]", "[/THINK]"),
+                hasTokens ? List.of("[THINK]", "Hm.", "[/THINK]", "ok") : List.of("[THINK]Hm.[/THINK]", "ok"));
+        Path data = Files.writeString(
+                folder.resolve("rows.csv"),
+                "question,answer\n1?,ok\n2?,[THINK]So.[/THINK]ok\n3?,[THINK]Hm.[/THINK]ok\n");
+
+        assertThat(eval(model, "examples", data))
+                .extracting(line -> line.path("acc").asInt())
+                .isEqualTo(hasTokens ? List.of(1, 1, 1) : List.of(0, 0, 1));
     }
 
     @Test

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.ReasoningTags;
 
 /** Tests {@code steel chat} on a model with random weights, a 256-token context and a byte-level tokenizer. */
 class ChatCommandTest {
@@ -94,7 +95,7 @@ class ChatCommandTest {
         Conversation conversation = new Conversation("s");
         for (int i = 0; i < 3; i++) {
             conversation.addUserMessage("q" + i);
-            conversation.addAssistantMessage("a" + i, false);
+            conversation.addAssistantMessage("a" + i, false, ReasoningTags.ANGLE);
         }
         conversation.addUserMessage("q3");
 

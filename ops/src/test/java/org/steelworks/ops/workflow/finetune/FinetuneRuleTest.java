@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.text.chat.ReasoningTags;
 
 class FinetuneRuleTest {
     private static final FinetuneRule.Model SMALL = new FinetuneRule.Model(135_000_000, 576, 2048, true, true);
@@ -147,7 +148,8 @@ class FinetuneRuleTest {
         List<HeldOutAnswers.Answer> answers = Arrays.stream(probabilities)
                 .mapToObj(probability -> new HeldOutAnswers.Answer(0, "", 1, probability))
                 .toList();
-        return FinetuneRule.temperature(new HeldOutAnswers(false, 1, answers, List.of(), null, Map.of()).confidence());
+        return FinetuneRule.temperature(
+                new HeldOutAnswers(false, 1, answers, List.of(), null, Map.of(), ReasoningTags.ANGLE).confidence());
     }
 
     @ParameterizedTest

@@ -108,7 +108,9 @@ public final class CompletionScorer implements RewardFunction {
     /** Returns the answer after the reasoning, with the prompt before it if the rule sees all. */
     private String ruleInput(RewardRow row, int[] prompt, Answer completion, String text) {
         String answer = row.hasCurrentScoring()
-                ? FinalAnswer.of(FinalAnswer.withOpeningTag(text, opensReasoning(prompt)))
+                ? FinalAnswer.of(
+                        FinalAnswer.withOpeningTag(text, opensReasoning(prompt)),
+                        tokenizer().reasoningTags())
                 : text;
         if (!includesPrompt) {
             return answer;

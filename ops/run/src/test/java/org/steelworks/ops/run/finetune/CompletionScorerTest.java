@@ -107,6 +107,7 @@ class CompletionScorerTest {
                     """
             gsm8k     | q        | 7 | <think>#### 7?</think>#### 5 | 0 | 1
             gsm8k     | q        | 7 | <think>#### 5?</think>#### 7 | 1 | 0
+            gsm8k     | q        | 7 | [THINK]#### 7                | 1 | 1
             gsm8k     | q        | 7 | <think>#### 7                | 0 | 1
             gsm8k     | q<think> | 7 | #### 7                       | 0 | 1
             gsm8k     | q<think> | 7 | #### 5?</think>#### 7        | 1 | 0
