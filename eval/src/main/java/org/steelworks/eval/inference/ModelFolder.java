@@ -238,7 +238,7 @@ public final class ModelFolder implements Closeable {
     }
 
     void checkTokenizer(Tokenizer tokenizerToCheck) throws IOException {
-        if (tokenizerToCheck.largestId() >= spec.vocabSize()) {
+        if (tokenizerToCheck.largestTextId() >= spec.vocabSize()) {
             throw new IOException(
                     tokenizerToCheck + " has ids up to " + tokenizerToCheck.largestId() + ", but the model " + name
                             + " has vocab_size " + spec.vocabSize()

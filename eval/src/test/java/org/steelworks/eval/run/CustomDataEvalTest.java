@@ -1,6 +1,7 @@
 package org.steelworks.eval.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
@@ -170,6 +171,23 @@ class CustomDataEvalTest {
 
         assertThat(run(EvalTask.BITS_PER_BYTE, "text.txt", "A mill.").notes())
                 .anyMatch(note -> note.contains("later tokens"));
+    }
+
+    /** The tokenizer of Gemma 3 270M has such a token. */
+    @Test
+    void shouldAcceptAnImageTokenBeyondTheEmbedding() throws IOException {
+        Path vocabulary = model.resolve("vocab.json");
+        Files.writeString(
+                vocabulary, Files.readString(vocabulary).replaceFirst("\\{", "{\"<image_soft_token>\": 512, "));
+        Path config = model.resolve("tokenizer_config.json");
+        Files.writeString(
+                config,
+                Files.readString(config)
+                        .replace(
+                                "\"259\":",
+                                "\"512\": {\"content\": \"<image_soft_token>\", \"special\": true}, \"259\":"));
+
+        assertThatCode(() -> run(EvalTask.BITS_PER_BYTE, "text.txt", "A mill.")).doesNotThrowAnyException();
     }
 
     @Test

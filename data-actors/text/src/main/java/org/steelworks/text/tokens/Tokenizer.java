@@ -249,9 +249,14 @@ public final class Tokenizer implements AutoCloseable {
         return identity.size();
     }
 
-    /** The largest ID that {@link #encode} can return. An embedding table needs this many rows plus one. */
+    /** The largest ID that {@link #encode} can return. */
     public int largestId() {
         return identity.largestId();
+    }
+
+    /** The largest ID except for trailing image tokens. An embedding table needs this many rows plus one. */
+    public int largestTextId() {
+        return identity.largestTextId();
     }
 
     /**

@@ -21,21 +21,26 @@ import org.steelworks.text.bpe.Vocabulary;
 final class TokenizerIdentity {
     /** Keys that the digest excludes, because encoding applies no truncation, padding or post-processing. */
     private static final List<String> EXCLUDED_KEYS = List.of("version", "truncation", "padding", "post_processor");
+    /** Text models that share the tokenizer of a multimodal model may have no embedding for these tokens. */
+    private static final Set<String> IMAGE_TOKENS = Set.of("<image_soft_token>", "<end_of_image>");
 
     private final TokenizerDefinition definition;
     private final SpecialTokens special;
     private final int size;
     private final int largestId;
+    private final int largestTextId;
     /** Computed lazily, because it takes longer than the rest of loading. */
     private String digest = "";
     /** Built lazily, because only callers that inspect single tokens need it. */
     private TokenBytes bytes;
 
-    private TokenizerIdentity(TokenizerDefinition definition, SpecialTokens special, int size, int largestId) {
+    private TokenizerIdentity(
+            TokenizerDefinition definition, SpecialTokens special, int size, int largestId, int largestTextId) {
         this.definition = definition;
         this.special = special;
         this.size = size;
         this.largestId = largestId;
+        this.largestTextId = largestTextId;
     }
 
     /** Resolves the special tokens that the folder's configuration files name. */
@@ -43,6 +48,7 @@ final class TokenizerIdentity {
         Vocabulary vocabulary = definition.vocabulary();
         Map<String, Integer> addedTokenIds = new HashMap<>();
         Map<String, Integer> specialTokenIds = new HashMap<>();
+        Set<Integer> imageIds = new HashSet<>();
         int size = vocabulary.size();
         int largest = vocabulary.largestId();
         for (JsonNode token : definition.frame().path("added_tokens")) {
@@ -54,14 +60,25 @@ final class TokenizerIdentity {
             }
             if (token.path("special").asBoolean(false)) {
                 specialTokenIds.put(content, id);
+                if (IMAGE_TOKENS.contains(content)) {
+                    imageIds.add(id);
+                }
             }
         }
         OptionalInt pad = configuredToken(folder, "pad_token", vocabulary, addedTokenIds);
         OptionalInt eos = configuredToken(folder, "eos_token", vocabulary, addedTokenIds);
         Set<String> nonSpecialAddedTokens = new HashSet<>(addedTokenIds.keySet());
         nonSpecialAddedTokens.removeAll(specialTokenIds.keySet());
+        int largestText = largest;
+        while (imageIds.contains(largestText)) {
+            largestText--;
+        }
         return new TokenizerIdentity(
-                definition, new SpecialTokens(pad, eos, specialTokenIds, nonSpecialAddedTokens), size, largest);
+                definition,
+                new SpecialTokens(pad, eos, specialTokenIds, nonSpecialAddedTokens),
+                size,
+                largest,
+                largestText);
     }
 
     private static OptionalInt configuredToken(
@@ -102,6 +119,10 @@ final class TokenizerIdentity {
 
     int largestId() {
         return largestId;
+    }
+
+    int largestTextId() {
+        return largestTextId;
     }
 
     /** A SHA-256 digest of everything that affects encoding and decoding, in canonical form. */

@@ -8,6 +8,8 @@ import static org.steelworks.ops.cli.OwnCorpus.edit;
 import static org.steelworks.ops.cli.OwnCorpus.id;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -235,6 +237,27 @@ class PretrainingTokensTest {
                 CliRun.of("plan", recipe, "--set=data.train=[{path: 0-80}]", "--set=data.validation=[{path: 80-100}]");
         assertThat(plan.out()).containsPattern("end token +" + end + " ");
         assertThat(plan.err()).doesNotContain("warning");
+    }
+
+    /** The tokenizer of Gemma 3 270M has such a token. */
+    @Test
+    void onlyAnImageTokenMayLieBeyondTheEmbedding() throws IOException {
+        addSpecialToken(SIZE, "<image_soft_token>");
+        corpus.pack("image", tokenizer, 5);
+        assertThat(warnings("data.train=[{path: image}]", "data.validation=[]")).isEmpty();
+        assertThat(warnings("data.train=[{path: image}]", "data.validation=[]", "model.tokenizer=" + tokenizer))
+                .isEmpty();
+
+        addSpecialToken(SIZE + 1, "<refund>");
+        corpus.pack("refund", tokenizer, 5);
+        assertThat(refusal("data.train=[{path: refund}]", "data.validation=[]")).contains("raise vocab_size");
+    }
+
+    private void addSpecialToken(int id, String text) throws IOException {
+        edit(tokenizer.resolve("tokenizer.json"), json -> {
+            ArrayNode added = json.withArrayProperty("added_tokens");
+            added.add(added.get(0).<ObjectNode>deepCopy().put("id", id).put("content", text));
+        });
     }
 
     @Test

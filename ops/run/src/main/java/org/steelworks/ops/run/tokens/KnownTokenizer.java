@@ -28,6 +28,7 @@ record KnownTokenizer(
         String digest,
         Predicate<String> hasDigest,
         int largestId,
+        int largestTextId,
         int bosId,
         Map<String, Integer> markers,
         IntFunction<byte[]> bytes) {
@@ -43,6 +44,7 @@ record KnownTokenizer(
                     tokenizer.digest(),
                     tokenizer::hasDigest,
                     tokenizer.largestId(),
+                    tokenizer.largestTextId(),
                     tokenizer.bos().orElse(-1),
                     markers,
                     tokenizer::bytes);

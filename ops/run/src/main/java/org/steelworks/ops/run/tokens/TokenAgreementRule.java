@@ -3,6 +3,7 @@ package org.steelworks.ops.run.tokens;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.stream.Stream;
 import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.format.InvalidShard;
 
@@ -15,7 +16,9 @@ final class TokenAgreementRule {
         int vocabSize = sources.config().spec().vocabSize();
         String config = "model.config " + sources.config().file() + " has vocab_size " + vocabSize;
         for (PackedWith set : sources.shards()) {
-            if (set.vocabularySize() > vocabSize) {
+            boolean textFits = Stream.concat(sources.named().stream(), sources.copies().stream())
+                    .anyMatch(tokenizer -> tokenizer.packed(set) && tokenizer.largestTextId() < vocabSize);
+            if (set.vocabularySize() > vocabSize && !textFits) {
                 throw new InvalidShard("the shards in " + set.folder() + " were packed with a tokenizer of "
                         + set.vocabularySize() + " ids, but " + config + ": "
                         + (sources.start().isEmpty()
@@ -52,7 +55,7 @@ final class TokenAgreementRule {
 
     private static void checkNamed(KnownTokenizer named, List<PackedWith> shards, int vocabSize, String config)
             throws InvalidShard {
-        if (named.largestId() >= vocabSize) {
+        if (named.largestTextId() >= vocabSize) {
             throw new InvalidShard("model.tokenizer " + named.folder() + " has ids up to " + named.largestId()
                     + ", but " + config + ": they do not match");
         }
