@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.steelworks.checkpoint.format.FormatException;
@@ -77,7 +78,7 @@ public record InferenceDefaults(Chat chat, ObjectNode generationConfig) {
         generationConfig.remove("_from_model_config");
         // A model that is trained from this one must not inherit its classes.
         generationConfig.remove(CLASSES_KEY);
-        ObjectNode config = object(folder.resolve("config.json"));
+        ObjectNode config = object(folder.resolve("config.json"), CanonicalJson::readLeniently);
         for (String key : List.of("bos_token_id", EOS_KEY, "pad_token_id")) {
             JsonNode owner = config.hasNonNull(key) ? config : config.path(WrapperFamily.TEXT);
             if (!generationConfig.hasNonNull(key) && owner.hasNonNull(key)) {
@@ -125,10 +126,14 @@ public record InferenceDefaults(Chat chat, ObjectNode generationConfig) {
 
     /** Reads a JSON object. Returns an empty object if the file does not exist. */
     private static ObjectNode object(Path file) throws IOException {
+        return object(file, CanonicalJson::read);
+    }
+
+    private static ObjectNode object(Path file, BiFunction<String, String, JsonNode> parser) throws IOException {
         if (!Files.isRegularFile(file)) {
             return JsonNodeFactory.instance.objectNode();
         }
-        if (CanonicalJson.read(Files.readString(file), file.toString()) instanceof ObjectNode object) {
+        if (parser.apply(Files.readString(file), file.toString()) instanceof ObjectNode object) {
             return object;
         }
         throw new FormatException(file + ": a JSON object was expected");

@@ -3,10 +3,12 @@ package org.steelworks.core.digest;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.core.json.JsonReadFeature;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.TreeMap;
@@ -40,9 +42,21 @@ public final class CanonicalJson {
      * @throws IllegalArgumentException with the position and cause, if the text is not a single JSON value
      */
     public static JsonNode read(String text, String source) {
+        return read(MAPPER.reader(), text, source);
+    }
+
+    /** As {@link #read}, but accepts a byte-order mark, and the {@code Infinity} and {@code NaN} that Python writes. */
+    public static JsonNode readLeniently(String text, String source) {
+        return read(
+                MAPPER.reader().with(JsonReadFeature.ALLOW_NON_NUMERIC_NUMBERS),
+                text.startsWith("\uFEFF") ? text.substring(1) : text,
+                source);
+    }
+
+    private static JsonNode read(ObjectReader reader, String text, String source) {
         JsonNode value;
         try {
-            value = MAPPER.readTree(text);
+            value = reader.readTree(text);
         } catch (JsonProcessingException e) {
             throw new IllegalArgumentException(
                     source + JsonErrorPosition.of(e) + ": not JSON: " + e.getOriginalMessage(), e);

@@ -86,7 +86,10 @@ final class ConfigKeys {
     }
 
     double number(String key, double defaultValue) {
-        return hasTyped(key, JsonNode::isNumber, "a number") ? get(key).doubleValue() : defaultValue;
+        return hasTyped(key, JsonNode::isNumber, "a number")
+                        && hasTyped(key, value -> Double.isFinite(value.doubleValue()), "a finite number")
+                ? get(key).doubleValue()
+                : defaultValue;
     }
 
     int positiveInteger(String key, int defaultValue) {
@@ -98,7 +101,7 @@ final class ConfigKeys {
 
     double positive(String key, double defaultValue) {
         double value = number(key, defaultValue);
-        if (has(key) && !(value > 0 && Double.isFinite(value))) {
+        if (has(key) && value <= 0) {
             throw invalid(key, "a positive number is expected");
         }
         return value;

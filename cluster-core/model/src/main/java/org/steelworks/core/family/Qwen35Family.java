@@ -1,6 +1,7 @@
 package org.steelworks.core.family;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.List;
 import java.util.Objects;
 import org.steelworks.core.family.GgufMapping.Feature;
 import org.steelworks.core.spec.BlockSpec;
@@ -21,6 +22,13 @@ final class Qwen35Family extends BlockFamily {
 
     @Override
     void describe(ConfigKeys keys, ModelSpec.Builder model, BlockSpec.Builder blocks) {
+        // transformers ignores these two keys, but the model's other implementations obey them.
+        if (!keys.bool("attn_output_gate", true)) {
+            throw keys.invalid("attn_output_gate", "only attention with a gate is supported");
+        }
+        if (!List.of("swish", "silu").contains(keys.text("output_gate_type", "swish"))) {
+            throw keys.invalid("output_gate_type", "the supported gate is swish");
+        }
         model.qkNorm(true).attentionBias(attentionBias(keys)).rope(RopeConfig.readPartial(keys));
         blocks.layerTypes(LayerConfig.types(
                         keys,

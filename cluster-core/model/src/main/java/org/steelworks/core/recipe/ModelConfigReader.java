@@ -38,7 +38,7 @@ public final class ModelConfigReader {
      * @throws IllegalArgumentException naming the file, the key, and the actual and expected values
      */
     public static synchronized ModelSpec read(String json, String sourceName) {
-        if (!(CanonicalJson.read(json, sourceName) instanceof ObjectNode config)) {
+        if (!(CanonicalJson.readLeniently(json, sourceName) instanceof ObjectNode config)) {
             throw new IllegalArgumentException(sourceName + ": a JSON object was expected");
         }
         try {

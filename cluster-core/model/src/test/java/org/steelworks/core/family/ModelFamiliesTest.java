@@ -77,6 +77,18 @@ class ModelFamiliesTest {
         assertThat(spec).isEqualTo(read("'model_type': 'llama'"));
     }
 
+    @Test
+    void shouldAcceptTheKeysThatOnlyOtherProgramsReadFromQwen35() {
+        assertThat(read("'model_type': 'qwen3_5_text', 'attn_output_gate': true, 'output_gate_type': 'swish'"))
+                .isEqualTo(read("'model_type': 'qwen3_5_text'"));
+    }
+
+    @Test
+    void shouldSkipAByteOrderMark() {
+        assertThat(ModelConfigReader.read("\uFEFF{\"model_type\": \"olmo2\"}", "config.json"))
+                .isEqualTo(read("'model_type': 'olmo2'"));
+    }
+
     static List<String> models() {
         return List.of(
                 "'model_type': 'llama'",
@@ -162,7 +174,10 @@ class ModelFamiliesTest {
                 "'model_type': 'qwen3_5'|key text_config is missing",
                 "'model_type': 'gemma4_text'|Gemma 4 is not supported",
                 "'model_type': 'qwen3_5_moe'|sparse experts are not supported",
-                "'model_type': 'mamba2'|Mamba layers are not supported",
+                "'model_type': 'mamba2', 'time_step_limit': [0.0, Infinity]|Mamba layers are not supported",
+                "'model_type': 'ministral3', 'rope_parameters': {'llama_4_scaling_beta': NaN, 'original_max_position_embeddings': 9}|a finite number",
+                "'model_type': 'qwen3_5_text', 'attn_output_gate': false|key attn_output_gate is false",
+                "'model_type': 'qwen3_5_text', 'output_gate_type': 'sigmoid'|key output_gate_type is \"sigmoid\"",
                 "'model_type': 'granitemoehybrid'|key num_local_experts is 8: sparse experts are not supported",
                 "'model_type': 'granitemoehybrid', 'num_local_experts': 0|Mamba layers are not supported",
                 "'model_type': 'granitemoehybrid', 'num_local_experts': 0, 'layer_types': ['mamba']|Mamba layers are not",

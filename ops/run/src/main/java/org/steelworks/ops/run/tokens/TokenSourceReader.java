@@ -67,7 +67,7 @@ final class TokenSourceReader {
     }
 
     private static Set<String> statedIds(Path config) throws IOException {
-        JsonNode keys = CanonicalJson.read(ModelConfigReader.readText(config), config.toString());
+        JsonNode keys = CanonicalJson.readLeniently(ModelConfigReader.readText(config), config.toString());
         return Stream.of(TokenRule.BOS_KEY, TokenRule.EOS_KEY)
                 .filter(key -> (keys.path(key).isArray() ? keys.path(key).path(0) : keys.path(key)).isNumber())
                 .collect(Collectors.toSet());
