@@ -228,7 +228,7 @@ public final class ModelExport {
         String card = settings.card()
                 .text(
                         spec,
-                        wrapper.isPresent(),
+                        wrapper.filter(ModelWrapper::isMultimodal).isPresent(),
                         settings.dtype(),
                         settings.tokenizer() == null ? null : TokenizerFiles.autoTokenizer(settings.tokenizer()));
         smallFiles.put("README.md", card.getBytes(StandardCharsets.UTF_8));

@@ -26,6 +26,7 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.SafetensorsReader;
 import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.family.WrapperFamily;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.ModelConfigReader;
@@ -318,12 +319,12 @@ public final class ModelImport implements WeightSource, Closeable {
 
     /**
      * Returns whether an extra tensor can be ignored. RoPE frequencies are recomputed from the config, and a tied LM
-     * head is checked separately. The parts beside the text model have no effect on text.
+     * head is checked separately. The parts beside the text model have no effect on text, and an export copies them.
      */
     private boolean isIgnored(String name) {
         return name.endsWith(".rotary_emb.inv_freq")
                 || (spec.tied() && name.equals(storedName(HEAD)))
-                || TensorNames.isBesideTextModel(name);
+                || (WrapperFamily.canHold(spec) && TensorNames.isBesideTextModel(name));
     }
 
     private void checkTiedHead() throws IOException {

@@ -80,11 +80,33 @@ class ModelWrapperTest {
     }
 
     @Test
-    void shouldReadATextModelWithStrayTensorsAndTheStoredNameOfAGate() throws IOException {
+    void shouldExportTheOtherTensorsOfATextModel() throws IOException {
+        Map<String, byte[]> stored = model(
+                "{'model_type': 'qwen3_5_text', 'mtp_num_hidden_layers': 1, " + SIZES + "}",
+                name -> name,
+                "mtp.fc.weight",
+                "model.visual.x");
+
+        Path out = export(UnaryOperator.identity());
+
+        assertThat(tensors(out)).containsExactlyInAnyOrderEntriesOf(stored);
+        assertThat(ModelWrapper.isIn(out)).isFalse();
+        assertThat(out.resolve("config.json")).content().contains("mtp_num_hidden_layers");
+        assertThat(out.resolve("README.md")).content().contains("AutoModelForCausalLM");
+    }
+
+    @Test
+    void shouldRefuseOtherTensorsInAFamilyWithoutAWrapper() throws IOException {
+        model("{'model_type': 'qwen3', " + SIZES + "}", name -> name, "mtp.fc.weight");
+
+        assertThatThrownBy(() -> ModelImport.open(folder)).hasMessageContaining("unknown mtp.fc.weight");
+    }
+
+    @Test
+    void shouldReadTheStoredNameOfAGate() throws IOException {
         model(
                 "{'model_type': 'lfm3', 'layer_types': ['full_attention'], " + SIZES + "}",
-                name -> name.replace("g_proj", "gate_proj"),
-                "mtp.fc.weight");
+                name -> name.replace("g_proj", "gate_proj"));
 
         try (ModelImport model = ModelImport.open(folder)) {
             assertThat(ModelWrapper.of(model)).isEmpty();

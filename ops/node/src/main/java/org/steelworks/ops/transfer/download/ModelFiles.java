@@ -116,7 +116,11 @@ record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolea
             run.files(run.resolve(RunInputCopies.INITIAL_MODEL_FOLDER), 1);
         }
         Optional<ModelWrapper> wrapper = RunWrapper.find(
-                model.source(), model.spec(), run.root(), note -> contents.note(archiveDir + ": " + note));
+                model.source(),
+                model.spec(),
+                run.root(),
+                new RecordedModels(confined).hub(),
+                note -> contents.note(archiveDir + ": " + note));
         for (ExportFile file : new ModelExport(settings, usage, wrapper).files(model.specFor(tokenizer), weights)) {
             contents.add(archiveDir, file, file.name().endsWith(".safetensors") ? identity : digest(file));
         }

@@ -34,8 +34,13 @@ public final class RecordedModels implements HubModels {
         try {
             return Hub.cacheOnly(settings).pin(use);
         } catch (HubException notCached) {
-            return new Hub(settings, HubProgress.NONE).pin(use);
+            return hub().pin(use);
         }
+    }
+
+    /** Returns the client for downloads. */
+    public Hub hub() {
+        return new Hub(settings, HubProgress.NONE);
     }
 
     @Override
@@ -48,7 +53,7 @@ public final class RecordedModels implements HubModels {
         if (model.isPresent()) {
             notes.accept("downloading " + model.get() + ", which is no longer in the cache");
             try {
-                new Hub(settings, HubProgress.NONE).fetch(model.get(), HubPart.MODEL);
+                hub().fetch(model.get(), HubPart.MODEL);
             } catch (HubException e) {
                 throw new IOException(
                         "the run's starting model " + model.get() + " cannot be downloaded: " + e.getMessage(), e);

@@ -23,6 +23,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.inference.TrainedChatFormat;
+import org.steelworks.ops.remote.hub.RecordedModels;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunTokenizer;
 import org.steelworks.ops.run.trust.ModelTrust;
@@ -64,7 +65,12 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Listener
             ModelExport export = new ModelExport(
                     settings,
                     usage(model, tokenizerDir),
-                    RunWrapper.find(model.source(), model.spec(), RunFolder.of(checkpoint), log));
+                    RunWrapper.find(
+                            model.source(),
+                            model.spec(),
+                            RunFolder.of(checkpoint),
+                            new RecordedModels(false).hub(),
+                            log));
             ModelExport.Report report = adapter
                     ? export.exportAdapter(adapterOf(model), target)
                     : export.export(model.specFor(tokenizerDir), counted(model, 2), target);

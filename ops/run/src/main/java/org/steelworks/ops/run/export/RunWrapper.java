@@ -7,16 +7,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.huggingface.ModelWrapper;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.family.WrapperFamily;
-import org.steelworks.core.hub.HubCache;
+import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubName;
+import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.ops.remote.hub.Hub;
+import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.run.files.FolderRecipe;
 
 /**
@@ -33,14 +37,21 @@ public final class RunWrapper {
 
     private RunWrapper() {}
 
+    /** As {@link #find(WeightSource, ModelSpec, Path, Hub, Consumer)}, without any download. */
+    public static Optional<ModelWrapper> find(WeightSource weights, ModelSpec spec, Path run, Consumer<String> notes)
+            throws IOException {
+        return find(weights, spec, run, Hub.cacheOnly(HubSettings.ofProcess()), notes);
+    }
+
     /**
      * @param weights the model's opened weights
      * @param run the folder of the run that they may belong to
+     * @param hub downloads a wrapper that is missing from the cache
      * @param notes receives a warning if the starting model is gone
      * @return empty if the model has no wrapper, or if that is unknown
      */
-    public static Optional<ModelWrapper> find(WeightSource weights, ModelSpec spec, Path run, Consumer<String> notes)
-            throws IOException {
+    public static Optional<ModelWrapper> find(
+            WeightSource weights, ModelSpec spec, Path run, Hub hub, Consumer<String> notes) throws IOException {
         if (!WrapperFamily.canHold(spec)) {
             return Optional.empty();
         }
@@ -58,19 +69,43 @@ public final class RunWrapper {
             if (init.isEmpty()) {
                 return Optional.empty();
             }
-            start = HubName.parseUnlessLocal(init, run).flatMap(HubCache.ofProcess()::snapshot);
+            Optional<HubName> name = HubName.parseUnlessLocal(init, run);
+            start = name.isEmpty() ? Optional.empty() : snapshot(name.get(), hub, notes);
         }
         Optional<Path> described = start.filter(folder -> Files.isRegularFile(folder.resolve("config.json")));
-        if (described.isPresent() && !ModelWrapper.isIn(described.get())) {
+        if (described.isPresent()) {
             noteEarlierLoss(described.get(), notes);
-            return Optional.empty();
         }
         if (described.filter(RunInputCopies::hasWeights).isEmpty()) {
-            notes.accept(NOT_FOUND);
+            if (described.isEmpty() || ModelWrapper.isAnnouncedIn(described.get())) {
+                notes.accept(NOT_FOUND);
+            }
             return Optional.empty();
         }
         try (ModelImport model = ModelImport.open(described.get(), spec)) {
             return ModelWrapper.of(model);
+        } catch (FormatException e) {
+            if (ModelWrapper.isIn(described.get())) {
+                throw e;
+            }
+            // The run's own weights are enough for a text model.
+            notes.accept("only the text model is exported, because the starting model is damaged: " + e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    /** Returns a model's folder in the cache. Its weights are downloaded only if it has more than a text model. */
+    private static Optional<Path> snapshot(HubName name, Hub hub, Consumer<String> notes) throws IOException {
+        try {
+            Path folder = hub.fetch(name, HubPart.CONFIG);
+            if (RunInputCopies.hasWeights(folder) || !ModelWrapper.isAnnouncedIn(folder)) {
+                return Optional.of(folder);
+            }
+            notes.accept("the export needs the other tensors of " + name + ", which is not in the cache");
+            return Optional.of(hub.fetch(name, HubPart.MODEL));
+        } catch (HubException e) {
+            notes.accept(name + ": " + e.getMessage());
+            return Optional.empty();
         }
     }
 
