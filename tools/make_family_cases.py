@@ -50,6 +50,8 @@ DELTA: Config = {
     "linear_num_value_heads": 4,
     "linear_key_head_dim": 6,
     "linear_value_head_dim": 5,
+    # The rule's output is tiny here. With the usual epsilon, its norm would amplify the rounding errors of bf16.
+    "rms_norm_eps": 1e-3,
 }
 GEMMA: Config = PAD | {"head_dim": 8, "sliding_window": 5, "query_pre_attn_scalar": 12}
 GRANITE: Config = PAD | {
@@ -86,7 +88,10 @@ CASES: dict[str, tuple[str, Config]] = {
         WIDE | {"attention_bias": True, "rope_scaling": {"rope_type": "yarn", "factor": 4.0, "attention_factor": 1.3}},
     ),
     "mistral_beyond_window": ("mistral", {"sliding_window": 4}),
-    "qwen3_5": ("qwen3_5_text", DELTA | PAD | {"full_attention_interval": 2, "attention_bias": True}),
+    "qwen3_5": (
+        "qwen3_5_text",
+        DELTA | PAD | {"full_attention_interval": 2, "attention_bias": True, "rms_norm_eps": 1e-2},
+    ),
     "qwen3_5_tied": (
         "qwen3_5_text",
         DELTA
@@ -210,6 +215,7 @@ def random_layers(rng: random.Random, family: str, config: Config) -> Config:
     keys: dict[str, Config] = {
         "qwen3_5_text": types(LINEAR, FULL)
         | {
+            "rms_norm_eps": DELTA["rms_norm_eps"],
             "partial_rotary_factor": rng.choice([0.5, 1.0]),
             "linear_num_key_heads": 2,
             "linear_num_value_heads": 2 * rng.randint(1, 3),
