@@ -1,5 +1,6 @@
 package org.steelworks.gpu.worker;
 
+import org.steelworks.gpu.fixture.BlockModels;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -54,6 +55,16 @@ class MuonWorkersTest {
             boolean muon, TrainSpec.Precision precision) throws Exception {
         TrainSpec train = MuonSetups.train(muon ? MuonSpec.DEFAULT : null, precision, TrainSpec.Device.CPU);
         assertSurvivesKills(new RunSetup(new RunId("cores"), TinyModels.withAllCores(), train, 70, "", "", 1000, 0), 2);
+    }
+
+    /** These models add the norm places, gates, multipliers and fused projections. */
+    @Tag("long")
+    @ParameterizedTest
+    @CsvSource({"DELTA_RULE, true", "WINDOWS, false", "CONVOLUTION, true"})
+    void allOptionsOfTheGeneralBlockAreBitIdenticalUnderKills(BlockModels model, boolean muon) throws Exception {
+        TrainSpec train =
+                MuonSetups.train(muon ? MuonSpec.DEFAULT : null, TrainSpec.Precision.FP32, TrainSpec.Device.CPU);
+        assertSurvivesKills(new RunSetup(new RunId("options"), model.spec(), train, 80, "", "", 1000, 0), 2);
     }
 
     private static void assertSurvivesKills(RunSetup setup, int replicas) throws Exception {

@@ -71,9 +71,11 @@ class GeneralBlockSystemTest {
                 folder.resolve("shards"));
     }
 
-    @Test
-    void qwen35GoesThroughEveryKindOfRun() throws IOException {
-        pretrainAndAdapt(QWEN3_5);
+    /** Together, these two families have every core. */
+    @ParameterizedTest
+    @ValueSource(strings = {QWEN3_5, LFM3})
+    void aFamilyGoesThroughEveryKindOfRun(String family) throws IOException {
+        pretrainAndAdapt(family);
 
         Path dpo = train("dpo", "model: {init: merged}\ndata: {train: [{path: pairs.jsonl}]}");
         // The first policy is the reference, so both answers have a reward of zero.
@@ -105,10 +107,9 @@ class GeneralBlockSystemTest {
                 .contains("preference_acc");
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {GEMMA3, LFM3})
-    void aFamilyWithWindowsIsPretrainedAdaptedAndExported(String family) throws IOException {
-        pretrainAndAdapt(family);
+    @Test
+    void gemma3IsPretrainedAdaptedAndExported() throws IOException {
+        pretrainAndAdapt(GEMMA3);
     }
 
     /** Leaves the adapted model in the folder {@code merged}. */
