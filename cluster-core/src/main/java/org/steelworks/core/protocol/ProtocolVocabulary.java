@@ -30,6 +30,7 @@ import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.BlockSpec;
+import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.LayerType;
@@ -171,6 +172,7 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 BlockSpec.QueryScale.class,
                 BlockSpec.DeltaRule.class,
                 LayerType.class,
-                ModuleRole.class);
+                ModuleRole.class,
+                DistillSpec.class);
     }
 }

@@ -4,6 +4,7 @@ import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.kryo.WireMessage;
+import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunTraits;
@@ -95,10 +96,11 @@ public record RunSetup(
         return with(choosesKernels() ? train.withKernels(kernels) : train, arithmetic);
     }
 
-    /** The general block has only stock kernels. */
+    /** The general block and distillation have only stock kernels. */
     private boolean choosesKernels() {
         return train.device() == TrainSpec.Device.CUDA
                 && arithmetic.choosesKernels()
+                && train.distill().isEmpty()
                 && !model.needsGeneralBlock(sequenceLength);
     }
 
@@ -123,12 +125,22 @@ public record RunSetup(
 
     /** Returns a copy without the model's LoRA adapter. */
     public RunSetup withoutLora() {
+        return startingFrom(model.base(), init);
+    }
+
+    /** Returns a copy whose model and initial weights are those of the run's teacher, which it must have. */
+    public RunSetup withTeacherAsModel() {
+        DistillSpec distill = train.distill().orElseThrow();
+        return startingFrom(distill.teacher(), distill.source());
+    }
+
+    private RunSetup startingFrom(ModelSpec newModel, String newInit) {
         return new RunSetup(
                 run,
-                model.base(),
+                newModel,
                 train,
                 sequenceLength,
-                init,
+                newInit,
                 checkpoints,
                 checkpointEvery,
                 validationSamples,
@@ -148,7 +160,7 @@ public record RunSetup(
     }
 
     public RunTraits traits() {
-        return RunTraits.of(objective);
+        return RunTraits.of(objective, train);
     }
 
     /** Whether every worker needs the initial weights at each step, as a reference model or as LoRA's frozen base. */

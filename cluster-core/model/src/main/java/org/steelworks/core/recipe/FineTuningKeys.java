@@ -89,7 +89,8 @@ final class FineTuningKeys {
                 overlengthPolicy(values.text("data.too_long")),
                 "apart".equals(values.text("data.packing")),
                 values.getDouble("data.max_bad"),
-                stepsGiven ? 0 : epochs > 0 ? epochs : DEFAULT_EPOCHS);
+                stepsGiven ? 0 : epochs > 0 ? epochs : DEFAULT_EPOCHS,
+                DistillKeys.onPolicy(values));
     }
 
     private static Map<FieldRole, String> fields(RecipeValues values) {

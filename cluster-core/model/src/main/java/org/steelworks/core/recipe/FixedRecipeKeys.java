@@ -37,6 +37,7 @@ public record FixedRecipeKeys(
     public static final String CONFIG = "model.config";
     public static final String TOKENIZER = "model.tokenizer";
     public static final String REFERENCE = "dpo.reference";
+    public static final String TEACHER = "distill.teacher";
     public static final String REWARD_COMMAND = "grpo.reward.command";
     public static final String TRAIN_DATA = "data.train";
     public static final String VALIDATION_DATA = "data.validation";
@@ -45,11 +46,15 @@ public record FixedRecipeKeys(
     private static final String VALIDATE_BATCHES = "train.validate_batches";
     private static final String RECOMPUTE_LAYERS = "train.recompute_layers";
     private static final String PATH_PLACEHOLDER = "given";
-    /** Path keys, for which only presence is compared. For a starting model on a hub, the commit is compared too. */
+
+    /** The keys of the models whose weights a run copies into its folder, unless they are on a hub. */
+    public static final Set<String> COPIED_MODELS = Set.of(INIT, TEACHER);
+    /** Path keys, for which only presence is compared. For a starting model or teacher on a hub, the commit is compared too. */
     private static final Set<String> PATH_KEYS = Set.of(
             CONFIG,
             INIT,
             REFERENCE,
+            TEACHER,
             "fork.run",
             REWARD_COMMAND,
             "prepare.in",
@@ -101,7 +106,7 @@ public record FixedRecipeKeys(
 
     private static Map<String, String> inputs(RecipeValues values) {
         Map<String, String> inputs = new TreeMap<>();
-        for (String key : List.of(INIT, CONFIG, TOKENIZER, REFERENCE)) {
+        for (String key : List.of(INIT, CONFIG, TOKENIZER, REFERENCE, TEACHER)) {
             if (values.get(key) != null) {
                 inputs.put(key, values.get(key).toString());
             }
@@ -128,7 +133,7 @@ public record FixedRecipeKeys(
     }
 
     private static String text(Setting setting, Object value) {
-        if (value instanceof HubName name && setting.key().equals(INIT)) {
+        if (value instanceof HubName name && COPIED_MODELS.contains(setting.key())) {
             return name.toString();
         }
         if (PATH_KEYS.contains(setting.key())) {
@@ -168,12 +173,12 @@ public record FixedRecipeKeys(
     }
 
     /**
-     * Returns whether one {@code model.init} value is a hub name and the other a local folder, which may be a copy of
+     * Returns whether one value of a model is a hub name and the other a local folder, which may be a copy of
      * the same model.
      */
     private static boolean maybeSameModel(String key, String requested, String recorded) {
         List<String> both = List.of(requested, recorded);
-        return key.equals(INIT)
+        return COPIED_MODELS.contains(key)
                 && both.contains(PATH_PLACEHOLDER)
                 && both.stream().anyMatch(text -> HubName.parse(text).isPresent());
     }
@@ -187,6 +192,10 @@ public record FixedRecipeKeys(
             case THREADS ->
                 " (item 'threads' of the fingerprint: a different thread count changes the results; "
                         + "`steel train --new-chapter` resumes with it)";
+            case TEACHER ->
+                requested.equals("null") || recorded.equals("null")
+                        ? ""
+                        : " (`steel fork` continues a run with another teacher)";
             default -> ForkKeyRule.accepts(key) ? " (`steel fork` continues a run with another value)" : "";
         };
     }

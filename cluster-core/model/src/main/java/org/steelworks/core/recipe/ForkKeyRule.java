@@ -12,7 +12,7 @@ public final class ForkKeyRule {
     /** Describes the changeable settings, for error messages. */
     public static final String ALLOWED =
             "the learning rate and its schedule, the number of steps, the optimizer's settings, the weights"
-                    + " of data.train, the loss, validation, train.recompute_layers, checkpoints and workers";
+                    + " of data.train, the loss, the section distill, validation, train.recompute_layers, checkpoints and workers";
 
     private static final List<String> RECORDED_SECTIONS = List.of("train.optimizer", "train.schedule", "train.loss");
 
@@ -54,7 +54,10 @@ public final class ForkKeyRule {
      * old value.
      */
     public static boolean isRecorded(String key) {
-        return RECORDED_KEYS.contains(key) || isIn(RECORDED_SECTIONS, key);
+        return RECORDED_KEYS.contains(key)
+                || key.equals(FixedRecipeKeys.TEACHER)
+                || DistillKeys.SETTINGS.contains(key)
+                || isIn(RECORDED_SECTIONS, key);
     }
 
     /** Whether a key may change. */

@@ -19,6 +19,7 @@ import org.steelworks.core.recipe.ListTypes.Strings;
 import org.steelworks.core.recipe.YamlValue.Location;
 import org.steelworks.core.recipe.YamlValue.Scalar;
 import org.steelworks.core.s3.S3Url;
+import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.PrepareSpec;
 
 /** Value types for recipe keys that refer to files, models or programs. */
@@ -69,10 +70,28 @@ final class PathTypes {
         }
     }
 
-    /** A local path or a {@link HubName}. {@code part} is the part of a hub model that is needed. */
-    record ModelRefType(boolean nullable, HubPart part) implements ValueType {
+    /**
+     * A local path or a {@link HubName}.
+     *
+     * @param part the part of a hub model that is needed
+     * @param takesStage whether the value may also be {@code stages.N}, which stays as it is
+     */
+    record ModelRefType(boolean nullable, HubPart part, boolean takesStage) implements ValueType {
+        ModelRefType(boolean nullable, HubPart part) {
+            this(nullable, part, false);
+        }
+
+        boolean isStage(Object value) {
+            return takesStage
+                    && value instanceof String text
+                    && DistillSpec.stageOf(text).isPresent();
+        }
+
         @Override
         public Object read(YamlValue value, Path folder) throws InvalidValueException {
+            if (value instanceof Scalar stage && isStage(stage.text())) {
+                return stage.text();
+            }
             Object path = new PathType(nullable, List.of()).read(value, folder);
             HubName name = path == null
                     ? null

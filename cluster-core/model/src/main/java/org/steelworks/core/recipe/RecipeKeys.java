@@ -107,6 +107,7 @@ final class RecipeKeys {
         TrainingKeys.optimizer();
         TrainingKeys.schedule();
         TrainingKeys.loss();
+        DistillKeys.declare();
         ObjectiveKeys.declareDpo();
         ObjectiveKeys.declareGrpo();
         JobKeys.declarePrepareKeys();
@@ -138,7 +139,8 @@ final class RecipeKeys {
         return !WRITTEN_ONLY_IF_SET.contains(path)
                 && !path.startsWith(TrackKeys.SECTION)
                 && !path.startsWith(FieldRole.SECTION)
-                && !path.startsWith(LoraKeys.SECTION);
+                && !path.startsWith(LoraKeys.SECTION)
+                && !path.startsWith(DistillKeys.SECTION);
     }
 
     /** Whether any run kind has this key. */

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.steelworks.core.hub.HubDataUse;
 import org.steelworks.core.hub.HubModels;
 import org.steelworks.core.hub.HubName;
@@ -126,14 +127,21 @@ public final class RecipeReader {
      */
     public Recipe read(String text, String name, Path folder, Overrides overrides) {
         return TemplateDefault.applyModelDefault(
-                read(parse(text, name), name, folder, overrides, null), templateDetector);
+                read(parse(text, name), name, folder, overrides, List.of()), templateDetector);
     }
 
-    /** @param previousModel the previous stage's model if the recipe is a later stage of a pipeline, otherwise null */
-    private Recipe read(YamlValue root, String name, Path folder, Overrides overrides, ModelSpec previousModel) {
-        RecipeValues values = values(root, name, folder, overrides, previousModel != null);
+    /** @param earlierStages the stages before the recipe, if it is a stage of a pipeline */
+    private Recipe read(YamlValue root, String name, Path folder, Overrides overrides, List<Recipe> earlierStages) {
+        RecipeValues values = values(root, name, folder, overrides, anyTrains(earlierStages));
         RunKind kind = values.kind();
         if (kind.trains()) {
+            DistillKeys.nameEarlierStage(
+                    values,
+                    folder,
+                    IntStream.range(0, earlierStages.size())
+                            .mapToObj(i -> runDir.resolveSibling(stageFolder(
+                                    i + 1, earlierStages.get(i).spec().kind())))
+                            .toList());
             RunInputCopies.apply(values, runDir == null ? folder : runDir);
         }
         values.pinHubModels(kind, hub, folder);
@@ -144,7 +152,7 @@ public final class RecipeReader {
                 switch (kind) {
                     case PREPARE -> JobSpecs.prepareSpec(values);
                     case PRETRAIN, SFT, DPO, GRPO ->
-                        new TrainingSpecs(modelConfigLoader).build(kind, values, previousModel);
+                        new TrainingSpecs(modelConfigLoader).build(kind, values, earlierStages);
                     case EVAL -> JobSpecs.evalSpec(values);
                     case VERIFY -> JobSpecs.verifySpec(values);
                     case PIPELINE -> new RunSpec.Pipeline(PLACEHOLDER_CLUSTER);
@@ -154,22 +162,15 @@ public final class RecipeReader {
 
     private List<Recipe> stages(RecipeValues values, String name, Path folder, Overrides overrides) {
         List<Recipe> stages = new ArrayList<>();
-        ModelSpec previousModel = null;
         for (Object element : (List<?>) values.get(RecipeKeys.STAGES)) {
             YamlValue stage = (YamlValue) element;
             int stageNumber = stages.size() + 1;
             try {
                 Recipe recipe = stage(
-                        source(stage, name, folder),
-                        stageNumber,
-                        folder,
-                        overrides.forStage(stageNumber),
-                        previousModel);
+                        source(stage, name, folder), stageNumber, folder, overrides.forStage(stageNumber), stages);
                 requireDistinctMirror(recipe, stages);
                 stages.add(recipe);
-                previousModel = recipe.spec().kind().trains()
-                        ? recipe.training().model().spec()
-                        : previousModel;
+
             } catch (RecipeException e) {
                 // Later stages start from this stage's model, so they cannot be checked.
                 throw inStage(stageNumber, e);
@@ -241,11 +242,19 @@ public final class RecipeReader {
                 .toList());
     }
 
-    private Recipe stage(Source source, int stageNumber, Path folder, Overrides overrides, ModelSpec previousModel) {
-        RunKind kind = values(source.root(), source.name(), source.folder(), overrides, previousModel != null)
+    private Recipe stage(Source source, int stageNumber, Path folder, Overrides overrides, List<Recipe> earlierStages) {
+        RunKind kind = values(source.root(), source.name(), source.folder(), overrides, anyTrains(earlierStages))
                 .kind();
-        return forRun((runDir == null ? folder : runDir).resolve(stageNumber + "-" + kind.key()))
-                .read(source.root(), source.name(), source.folder(), overrides, previousModel);
+        return forRun((runDir == null ? folder : runDir).resolve(stageFolder(stageNumber, kind)))
+                .read(source.root(), source.name(), source.folder(), overrides, earlierStages);
+    }
+
+    private static String stageFolder(int stageNumber, RunKind kind) {
+        return stageNumber + "-" + kind.key();
+    }
+
+    private static boolean anyTrains(List<Recipe> stages) {
+        return stages.stream().anyMatch(stage -> stage.spec().kind().trains());
     }
 
     /** A parsed recipe, its name in error messages, and the base for its relative paths. */

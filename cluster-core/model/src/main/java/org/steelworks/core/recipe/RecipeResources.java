@@ -56,6 +56,28 @@ public final class RecipeResources {
         return List.copyOf(collector.resources);
     }
 
+    /**
+     * Returns the resources that {@code key=value} options refer to.
+     *
+     * @throws RecipeException if a key is unknown or a value has the wrong type
+     */
+    public static List<RecipeResource> ofOptions(List<String> options, Path folder) {
+        RecipeValues values = new RecipeValues("the options");
+        values.addOptions(options);
+        RecipeResources collector = new RecipeResources((key, file, parser) -> {
+            throw new IllegalArgumentException("an option cannot name the file of " + key);
+        });
+        for (RecipeKey key : RecipeKeys.all()) {
+            YamlValue rawValue = values.rawValue(key.path());
+            Object value = rawValue == null ? null : values.read(key, folder);
+            if (value != null) {
+                collector.addKey(key.path(), key, value, rawValue, folder);
+            }
+        }
+        values.throwIfInvalid();
+        return List.copyOf(collector.resources);
+    }
+
     /** @param inheritsModel whether it is a stage that starts from the model of an earlier one */
     private RunKind add(YamlValue root, String name, Path folder, String prefix, boolean inheritsModel) {
         if (!prefix.isEmpty()) {
@@ -104,6 +126,9 @@ public final class RecipeResources {
 
     private void addKey(String name, RecipeKey key, Object value, YamlValue rawValue, Path folder) {
         ValueType type = key.type();
+        if (type instanceof PathTypes.ModelRefType model && model.isStage(value)) {
+            return;
+        }
         if (type instanceof PathTypes.ModelRefType && S3Url.isUrl(value.toString())) {
             addPath(name, Purpose.MODEL, value.toString());
         } else if (type instanceof PathTypes.ModelRefType) {

@@ -180,7 +180,7 @@ final class RecipeValues {
         }
     }
 
-    private Object read(RecipeKey key, Path folder) {
+    Object read(RecipeKey key, Path folder) {
         YamlValue value = rawValues.get(key.path());
         if (inheritedKeys.contains(key.path())) {
             values.put(key.path(), null);
@@ -295,6 +295,11 @@ final class RecipeValues {
                 key,
                 hub == null ? message : message + ", and " + hub.reason(),
                 hub == null ? hint : hint + ". " + hub.hint());
+    }
+
+    /** Replaces a value with another name of the same thing, also in the resolved recipe. */
+    void set(String path, Object value) {
+        values.put(path, value);
     }
 
     /** Sets a derived value unless the recipe gave one. */

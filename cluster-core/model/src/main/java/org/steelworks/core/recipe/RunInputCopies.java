@@ -10,8 +10,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,7 +24,7 @@ import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
- * A run's own copies of its starting model, model configuration and tokenizer. Once the run has begun, it reads these
+ * A run's own copies of its starting model, model configuration, tokenizer and teachers. Once the run has begun, it reads these
  * instead of the source files. Its recipe still names the source files, so it contains no path into the run folder.
  * Does blocking disk I/O.
  */
@@ -35,6 +37,14 @@ public final class RunInputCopies {
 
     /** The folder with the tokenizer. */
     public static final String TOKENIZER = "tokenizer";
+
+    /**
+     * The folder of the run's teachers. Each has a subfolder named after the first step that it teaches, with the layout
+     * of a run's own start.
+     */
+    public static final String TEACHERS = "teachers";
+
+    private static final String TEACHER_PREFIX = "from-step-";
 
     static final String RECIPE = "recipe.resolved.yaml";
     private static final String INIT = "model.init";
@@ -70,6 +80,30 @@ public final class RunInputCopies {
      */
     public static Optional<Path> initialWeights(Path run) {
         return Optional.of(run.resolve(INITIAL_MODEL_FOLDER)).filter(RunInputCopies::hasWeights);
+    }
+
+    /** Returns the subfolder for the teacher of the steps from {@code firstStep} on. */
+    public static Path teacherFolder(Path run, long firstStep) {
+        return run.resolve(TEACHERS).resolve(TEACHER_PREFIX + firstStep);
+    }
+
+    /** Returns the subfolders of a run's teachers by their first steps. Only a fork can have several. */
+    public static NavigableMap<Long, Path> teacherFolders(Path run) throws IOException {
+        NavigableMap<Long, Path> folders = new TreeMap<>();
+        if (Files.isDirectory(run.resolve(TEACHERS))) {
+            for (Path folder : Disk.list(run.resolve(TEACHERS), Files::isDirectory)) {
+                String name = folder.getFileName().toString();
+                if (name.matches(TEACHER_PREFIX + "[1-9][0-9]{0,17}")) {
+                    folders.put(Long.parseLong(name.substring(TEACHER_PREFIX.length())), folder);
+                }
+            }
+        }
+        return folders;
+    }
+
+    /** Returns the weights in a teacher's subfolder. Empty for a hub model, and for an incomplete copy. */
+    public static Optional<Path> teacherWeights(Path teacherFolder) {
+        return initialWeights(teacherFolder).filter(copy -> Files.isRegularFile(copy.resolve(MODEL_CONFIG)));
     }
 
     /** Returns the model that a run stored when it started. Runs of early releases have none. */
@@ -141,6 +175,9 @@ public final class RunInputCopies {
     }
 
     private void apply() throws IOException {
+        Optional.ofNullable(teacherFolders(run).lastEntry())
+                .flatMap(newest -> teacherWeights(newest.getValue()))
+                .ifPresent(copy -> useCopyIfUnchanged(FixedRecipeKeys.TEACHER, copy));
         boolean isFineTuning = values.kind().isFineTuning();
         if (isFineTuning && !hasExamples(run)) {
             // The tokenized examples are missing and must be rebuilt from the source files.

@@ -10,7 +10,8 @@ import org.steelworks.core.spec.ExamplesSpec;
 
 /** Handles recipe keys whose values may be S3 URLs. A run reads such inputs from the local {@link S3Cache}. */
 public final class S3Keys {
-    private static final List<String> MODEL_KEYS = List.of("model.config", "model.init", "model.tokenizer");
+    private static final List<String> MODEL_KEYS =
+            List.of("model.config", "model.init", "model.tokenizer", FixedRecipeKeys.TEACHER);
     private static final List<String> DATA_KEYS =
             List.of("data.train", "data.validation", "prepare.in", "prepare.decontaminate");
 

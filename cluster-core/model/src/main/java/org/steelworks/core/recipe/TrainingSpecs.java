@@ -5,13 +5,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.ledger.Mixture;
 import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.DataSpec.ShardSource;
+import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.ForkSpec;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.ModelSpec;
@@ -30,7 +33,12 @@ final class TrainingSpecs {
         this.modelConfigs = modelConfigs;
     }
 
-    RunSpec.Training build(RunKind kind, RecipeValues values, ModelSpec previousModel) {
+    RunSpec.Training build(RunKind kind, RecipeValues values, List<Recipe> earlierStages) {
+        ModelSpec previousModel = earlierStages.stream()
+                .filter(stage -> stage.spec().kind().trains())
+                .reduce((first, second) -> second)
+                .map(stage -> stage.training().model().spec())
+                .orElse(null);
         long leafSize = values.getLong("train.micro_batch") * values.getLong("train.accumulate");
         long globalBatch = values.getLong("train.global_batch");
         if (globalBatch % leafSize != 0) {
@@ -73,6 +81,7 @@ final class TrainingSpecs {
         if (kind.isFineTuning()) {
             ModelSource initialModel = model(values, INIT, previousModel);
             values.throwIfInvalid();
+            DistillSpec distill = distill(kind, values, initialModel.spec(), earlierStages);
             TrainingLimits.check(kind, values, initialModel.spec());
             FineTuningKeys.checkModel(kind, values, initialModel.spec());
             checkKernels(values, initialModel.spec(), FineTuningKeys.sequenceLength(kind, values));
@@ -80,7 +89,7 @@ final class TrainingSpecs {
             return new RunSpec.Training(
                     initialModel,
                     new DataSpec(List.of(), List.of(), FineTuningKeys.sequenceLength(kind, values), order(values)),
-                    train(values),
+                    train(values, distill),
                     FineTuningKeys.examples(values),
                     FineTuningKeys.objective(kind, values),
                     checkpoint(values),
@@ -90,11 +99,27 @@ final class TrainingSpecs {
         ModelSource model = model(values, "model.config", null);
         checkMixture(values);
         values.throwIfInvalid();
+        DistillSpec distill = distill(kind, values, model.spec(), earlierStages);
         TrainingLimits.check(kind, values, model.spec());
         checkKernels(values, model.spec(), values.getInt("data.sequence_length"));
         values.throwIfInvalid();
         return new RunSpec.Training(
-                model, data(values), train(values), null, null, checkpoint(values), cluster, fork(values));
+                model, data(values), train(values, distill), null, null, checkpoint(values), cluster, fork(values));
+    }
+
+    /** Returns null if the run has no teacher. */
+    private DistillSpec distill(RunKind kind, RecipeValues values, ModelSpec student, List<Recipe> earlierStages) {
+        String source = values.text(FixedRecipeKeys.TEACHER);
+        if (source == null) {
+            DistillKeys.checkWithoutTeacher(values);
+            return null;
+        }
+        OptionalInt stage = DistillSpec.stageOf(source);
+        ModelSpec teacher = stage.isPresent()
+                ? DistillKeys.stageModel(values, stage.getAsInt(), earlierStages)
+                : readModel(values, FixedRecipeKeys.TEACHER, null, ModelSpec::base);
+        values.throwIfInvalid();
+        return DistillKeys.build(kind, values, student, teacher);
     }
 
     private static void checkKernels(RecipeValues values, ModelSpec model, int length) {
@@ -140,32 +165,51 @@ final class TrainingSpecs {
             return new ModelSource(
                     null, LoraKeys.apply(values, previousModel, true), null, values.text("model.tokenizer"));
         }
-        Path config = key.equals(INIT) ? StepName.folderOf(Path.of(values.text(key))) : Path.of(values.text(key));
-        ModelSpec spec = values.storedModel();
-        if (key.equals(INIT) ? !Files.exists(config) : spec == null && !Files.isRegularFile(config)) {
+        ModelSpec spec = readModel(values, key, values.storedModel(), model -> {
+            ModelSpec adapted = LoraKeys.apply(values, model, values.text(INIT) != null || values.isInherited(INIT));
+            if (key.equals(INIT)) {
+                capAndCheckSequenceLength(values, adapted);
+            } else {
+                checkAgainstModel(values, adapted);
+            }
+            return adapted;
+        });
+        return new ModelSource(pathOf(values, key).toString(), spec, values.text(INIT), values.text("model.tokenizer"));
+    }
+
+    private static Path pathOf(RecipeValues values, String key) {
+        Path path = Path.of(values.text(key));
+        return FixedRecipeKeys.COPIED_MODELS.contains(key) ? StepName.folderOf(path) : path;
+    }
+
+    /**
+     * Reads the architecture that a key names. Records a problem and returns null if it cannot be used.
+     *
+     * @param stored the architecture that the run has stored, or null
+     * @param adapt checks the architecture against the recipe, and applies the recipe to it
+     */
+    private ModelSpec readModel(RecipeValues values, String key, ModelSpec stored, UnaryOperator<ModelSpec> adapt) {
+        boolean isFolder = FixedRecipeKeys.COPIED_MODELS.contains(key);
+        Path config = pathOf(values, key);
+        if (isFolder ? !Files.exists(config) : stored == null && !Files.isRegularFile(config)) {
             values.addMissingPath(
                     key,
-                    "there is no " + (key.equals("model.config") ? "file " : "folder ") + config,
+                    "there is no " + (isFolder ? "folder " : "file ") + config,
                     "Paths are relative to the recipe's folder");
-        } else {
-            try {
-                // A hub model's weights may not have been downloaded yet.
-                boolean onHub = key.equals(INIT) && values.isOnHub(key);
-                spec = spec != null ? spec : modelConfigs.apply(onHub ? config.resolve("config.json") : config);
-                spec = LoraKeys.apply(values, spec, values.text(INIT) != null || values.isInherited(INIT));
-                if (key.equals(INIT)) {
-                    capAndCheckSequenceLength(values, spec);
-                } else {
-                    checkAgainstModel(values, spec);
-                }
-            } catch (IllegalArgumentException | UncheckedIOException e) {
-                values.addContradiction(
-                        key,
-                        config + ": " + e.getMessage(),
-                        values.isOnHub(key) ? "Name another model" : "Correct that file");
-            }
+            return null;
         }
-        return new ModelSource(config.toString(), spec, values.text(INIT), values.text("model.tokenizer"));
+        try {
+            // A hub model's weights may not have been downloaded yet.
+            boolean onHub = isFolder && values.isOnHub(key);
+            return adapt.apply(
+                    stored != null ? stored : modelConfigs.apply(onHub ? config.resolve("config.json") : config));
+        } catch (IllegalArgumentException | UncheckedIOException e) {
+            values.addContradiction(
+                    key,
+                    config + ": " + e.getMessage(),
+                    values.isOnHub(key) ? "Name another model" : "Correct that file");
+            return null;
+        }
     }
 
     /**
@@ -223,7 +267,7 @@ final class TrainingSpecs {
         return values.choice("data.order", DataSpec.Order.class);
     }
 
-    private static TrainSpec train(RecipeValues values) {
+    private static TrainSpec train(RecipeValues values, DistillSpec distill) {
         return new TrainSpec(
                 values.getLong("train.steps"),
                 values.getInt("train.global_batch"),
@@ -234,7 +278,7 @@ final class TrainingSpecs {
                 values.choice("train.precision", TrainSpec.Precision.class),
                 values.getLong("train.seed"),
                 AutoKeys.ignoreIndex(values.get(AutoKeys.IGNORE_INDEX)),
-                loss(values),
+                loss(values, distill),
                 values.choice("train.non_finite", TrainSpec.NonFinite.class),
                 values.getLong("train.validate_every"),
                 values.getInt("train.validate_batches"),
@@ -256,7 +300,7 @@ final class TrainingSpecs {
                 values.getDouble("train.schedule.decay_fraction"));
     }
 
-    private static TrainSpec.Loss loss(RecipeValues values) {
+    private static TrainSpec.Loss loss(RecipeValues values, DistillSpec distill) {
         if (values.get("train.loss.normalize") == null) {
             return new TrainSpec.Loss(TrainSpec.Loss.Normalize.TOKEN, 0, 0, 1);
         }
@@ -264,7 +308,8 @@ final class TrainingSpecs {
                 values.choice("train.loss.normalize", TrainSpec.Loss.Normalize.class),
                 values.getDouble("train.loss.z_loss"),
                 values.getDouble("train.loss.label_smoothing"),
-                values.getDouble("train.loss.logit_scale"));
+                values.getDouble("train.loss.logit_scale"),
+                distill);
     }
 
     static CheckpointSpec checkpoint(RecipeValues values) {

@@ -1,6 +1,9 @@
 package org.steelworks.core.spec;
 
 import java.util.List;
+import java.util.OptionalInt;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The settings with which a run learns the next-token distributions of a frozen teacher. The loss of a trained token is
@@ -11,7 +14,9 @@ import java.util.List;
  * @param temperature divides the logits of both models in the divergence, and the student's when it samples
  * @param onPolicy the fraction of the examples whose last answer the student samples itself
  * @param newTokens the maximum length of a sampled answer
- * @param stopIds the tokens that end a sampled answer
+ * @param stopIds the tokens that end a sampled answer; empty until the run has encoded its examples
+ * @param source the teacher as the recipe names it: a path or {@code stages.N}. For a prepared run, it is the Hugging
+ *     Face folder with the teacher's weights
  */
 public record DistillSpec(
         ModelSpec teacher,
@@ -20,9 +25,38 @@ public record DistillSpec(
         double temperature,
         double onPolicy,
         int newTokens,
-        List<Integer> stopIds) {
+        List<Integer> stopIds,
+        String source) {
+    private static final Pattern STAGE = Pattern.compile("stages\\.([0-9]{1,9})");
+
     public DistillSpec {
         stopIds = List.copyOf(stopIds);
+    }
+
+    /** Creates the settings for a teacher whose weights are not in a folder. */
+    public DistillSpec(
+            ModelSpec teacher,
+            double weight,
+            double beta,
+            double temperature,
+            double onPolicy,
+            int newTokens,
+            List<Integer> stopIds) {
+        this(teacher, weight, beta, temperature, onPolicy, newTokens, stopIds, "");
+    }
+
+    /** Returns N if a teacher is named as {@code stages.N}, the model of a pipeline's stage. */
+    public static OptionalInt stageOf(String source) {
+        Matcher stage = STAGE.matcher(source);
+        return stage.matches() ? OptionalInt.of(Integer.parseInt(stage.group(1))) : OptionalInt.empty();
+    }
+
+    public DistillSpec withTeacher(ModelSpec model, String folder) {
+        return new DistillSpec(model, weight, beta, temperature, onPolicy, newTokens, stopIds, folder);
+    }
+
+    public DistillSpec withStopIds(List<Integer> ids) {
+        return new DistillSpec(teacher, weight, beta, temperature, onPolicy, newTokens, ids, source);
     }
 
     public boolean samplesAnswers() {

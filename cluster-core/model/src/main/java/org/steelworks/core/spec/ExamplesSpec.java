@@ -20,6 +20,7 @@ import java.util.Map;
  * @param packed whether short examples are packed into one row, isolated from each other
  * @param maxBad the maximum fraction of invalid input rows
  * @param epochs the number of epochs, or 0 if the recipe sets the steps
+ * @param onPolicy which answers the student of a teacher samples itself; null if the run has no teacher
  */
 public record ExamplesSpec(
         List<Source> train,
@@ -34,7 +35,8 @@ public record ExamplesSpec(
         OverlengthPolicy tooLong,
         boolean packed,
         double maxBad,
-        double epochs) {
+        double epochs,
+        OnPolicy onPolicy) {
     /** The input row formats. {@code auto} detects the format from a row's fields. */
     public static final List<String> FORMATS =
             List.of("auto", "alpaca", "sharegpt", "messages", "preference", "prompt");
@@ -104,10 +106,45 @@ public record ExamplesSpec(
         }
     }
 
+    /** The part of a {@link DistillSpec} that decides how examples are read and packed. */
+    public record OnPolicy(double share, int newTokens) {}
+
     public ExamplesSpec {
         train = List.copyOf(train);
         validation = List.copyOf(validation);
         fields = Map.copyOf(fields);
+    }
+
+    /** Creates the examples of a run without a teacher. */
+    public ExamplesSpec(
+            List<Source> train,
+            List<Source> validation,
+            double validationShare,
+            String format,
+            Map<FieldRole, String> fields,
+            String template,
+            String system,
+            Thinking thinking,
+            String specialInText,
+            OverlengthPolicy tooLong,
+            boolean packed,
+            double maxBad,
+            double epochs) {
+        this(
+                train,
+                validation,
+                validationShare,
+                format,
+                fields,
+                template,
+                system,
+                thinking,
+                specialInText,
+                tooLong,
+                packed,
+                maxBad,
+                epochs,
+                null);
     }
 
     /** Uses the template's default system message and no field mapping. */
@@ -138,27 +175,28 @@ public record ExamplesSpec(
                 epochs);
     }
 
+    /** Whether a row of SFT may be a bare prompt, because the student samples every answer. */
+    public boolean takesBarePrompts() {
+        return onPolicy != null && onPolicy.share() == 1;
+    }
+
     public ExamplesSpec withSources(List<Source> newTrain, List<Source> newValidation) {
-        return new ExamplesSpec(
-                newTrain,
-                newValidation,
-                validationShare,
-                format,
-                fields,
-                template,
-                system,
-                thinking,
-                specialInText,
-                tooLong,
-                packed,
-                maxBad,
-                epochs);
+        return with(newTrain, newValidation, template, onPolicy);
+    }
+
+    public ExamplesSpec withOnPolicy(OnPolicy sampling) {
+        return with(train, validation, template, sampling);
     }
 
     public ExamplesSpec withTemplate(String newTemplate) {
+        return with(train, validation, newTemplate, onPolicy);
+    }
+
+    private ExamplesSpec with(
+            List<Source> newTrain, List<Source> newValidation, String newTemplate, OnPolicy sampling) {
         return new ExamplesSpec(
-                train,
-                validation,
+                newTrain,
+                newValidation,
                 validationShare,
                 format,
                 fields,
@@ -169,6 +207,7 @@ public record ExamplesSpec(
                 tooLong,
                 packed,
                 maxBad,
-                epochs);
+                epochs,
+                sampling);
     }
 }

@@ -1,6 +1,8 @@
 package org.steelworks.core.spec;
 
 import java.util.List;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /** A parsed and validated recipe. Each kind of job has its own record. */
 public sealed interface RunSpec {
@@ -70,7 +72,18 @@ public sealed interface RunSpec {
         }
 
         public RunTraits traits() {
-            return RunTraits.of(objective);
+            return RunTraits.of(objective, train);
+        }
+
+        /** The path of the run's teacher. Empty if it has none, or if a pipeline's stage has yet to train it. */
+        public Optional<String> teacherPath() {
+            return train.distill().map(DistillSpec::source).filter(source -> DistillSpec.stageOf(source)
+                    .isEmpty());
+        }
+
+        /** Returns a copy with changed settings of distillation. A run without a teacher stays as it is. */
+        public Training mapDistill(UnaryOperator<DistillSpec> change) {
+            return withTraining(train.mapDistill(change), objective);
         }
 
         /** Returns a copy with this number of steps. */

@@ -11,6 +11,7 @@ import java.util.List;
  * @param needsReferenceModel whether every worker needs the starting weights at each step, as the reference model
  * @param precomputesReference whether the reference model scores the samples once, while they are encoded
  * @param rewardCommand the reward program and its arguments, or an empty list if the run has none
+ * @param hasTeacher whether the run learns the distributions of a frozen teacher
  */
 public record RunTraits(
         RunKind kind,
@@ -18,13 +19,44 @@ public record RunTraits(
         int rolloutTokens,
         boolean needsReferenceModel,
         boolean precomputesReference,
-        List<String> rewardCommand) {
+        List<String> rewardCommand,
+        boolean hasTeacher) {
 
     public RunTraits {
         rewardCommand = List.copyOf(rewardCommand);
     }
 
+    /** Creates the traits of a run without a teacher. */
+    public RunTraits(
+            RunKind kind,
+            int sequencesPerSample,
+            int rolloutTokens,
+            boolean needsReferenceModel,
+            boolean precomputesReference,
+            List<String> rewardCommand) {
+        this(kind, sequencesPerSample, rolloutTokens, needsReferenceModel, precomputesReference, rewardCommand, false);
+    }
+
     /** @param objective null for pretraining */
+    public static RunTraits of(ObjectiveSpec objective, TrainSpec train) {
+        RunTraits plain = of(objective);
+        return train.distill()
+                .map(distill -> new RunTraits(
+                        plain.kind,
+                        plain.sequencesPerSample,
+                        distill.samplesAnswers() ? distill.newTokens() : 0,
+                        false,
+                        false,
+                        List.of(),
+                        true))
+                .orElse(plain);
+    }
+
+    /**
+     * Returns the traits that an objective has without a teacher.
+     *
+     * @param objective null for pretraining
+     */
     public static RunTraits of(ObjectiveSpec objective) {
         if (objective == null) {
             return new RunTraits(RunKind.PRETRAIN, 1, 0, false, false, List.of());
@@ -50,7 +82,7 @@ public record RunTraits(
      * starting weights for it asks {@link #needsReferenceModel}.
      */
     public boolean hasFrozenModel() {
-        return needsReferenceModel;
+        return needsReferenceModel || hasTeacher;
     }
 
     /** Returns whether a user's program computes the rewards. Its results may not be repeatable. */

@@ -80,6 +80,7 @@ public final class SpecDigest {
         root.set("model", model(run.model(), digestByPath));
         root.set("data", data(run.data(), digestByPath));
         root.set("train", train(run.train(), initial));
+        run.train().distill().ifPresent(distill -> root.set("distill", distill(distill, digestByPath)));
         if (run.objective() != null) {
             root.set("objective", objective(run.objective(), initial));
         }
@@ -282,6 +283,21 @@ public final class SpecDigest {
         out.put("z_loss", exactDecimal(l.zLoss()));
         out.put("label_smoothing", exactDecimal(l.labelSmoothing()));
         out.put("logit_scale", exactDecimal(l.logitScale()));
+        return out;
+    }
+
+    /** The teacher's content digest covers its architecture. */
+    private static ObjectNode distill(DistillSpec d, Map<String, String> digestByPath) {
+        ObjectNode out = JSON.objectNode();
+        out.put("teacher", contentDigest("distill.teacher", d.source(), digestByPath));
+        out.put("weight", exactDecimal(d.weight()));
+        out.put("beta", exactDecimal(d.beta()));
+        out.put("temperature", exactDecimal(d.temperature()));
+        out.put("on_policy", exactDecimal(d.onPolicy()));
+        if (d.samplesAnswers()) {
+            out.put("new_tokens", d.newTokens());
+            d.stopIds().forEach(out.putArray("stop_ids")::add);
+        }
         return out;
     }
 

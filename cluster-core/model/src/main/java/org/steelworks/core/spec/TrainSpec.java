@@ -3,6 +3,7 @@ package org.steelworks.core.spec;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.steelworks.core.tensor.DType;
 
@@ -271,7 +272,22 @@ public record TrainSpec(
         return with(ignoreIndex, reduceDtype, validationRule, choice);
     }
 
+    /** Returns a copy with changed settings of distillation. A run without a teacher stays as it is. */
+    public TrainSpec mapDistill(UnaryOperator<DistillSpec> change) {
+        Loss changed = new Loss(
+                loss.normalize(),
+                loss.zLoss(),
+                loss.labelSmoothing(),
+                loss.logitScale(),
+                distill().map(change).orElse(null));
+        return with(changed, ignoreIndex, reduceDtype, validationRule, kernels);
+    }
+
     private TrainSpec with(int ignoredId, ReduceDtype dtype, ValidationRule rule, Kernels choice) {
+        return with(loss, ignoredId, dtype, rule, choice);
+    }
+
+    private TrainSpec with(Loss newLoss, int ignoredId, ReduceDtype dtype, ValidationRule rule, Kernels choice) {
         return new TrainSpec(
                 steps,
                 globalBatch,
@@ -282,7 +298,7 @@ public record TrainSpec(
                 precision,
                 seed,
                 ignoredId,
-                loss,
+                newLoss,
                 nonFinite,
                 validateEvery,
                 validateBatches,

@@ -31,6 +31,9 @@ public final class AnswerClasses {
 
     /** Counts an answer, and returns whether the answers can still be classes. */
     private boolean add(Example example) {
+        if (example instanceof Example.Prompt) {
+            return false;
+        }
         List<ChatMessage> messages = example.conversation().messages();
         ChatMessage answer = messages.get(messages.size() - 1).withInlineReasoning();
         counts.merge(answer.content(), 1L, Long::sum);

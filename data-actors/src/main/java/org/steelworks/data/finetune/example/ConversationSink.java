@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.data.shard.ProvenanceFile;
 import org.steelworks.data.shard.RowFolder;
 import org.steelworks.text.tokens.Tokenizer;
@@ -14,14 +15,15 @@ final class ConversationSink implements RowSink {
     private final int rowLength;
     private final RowFolder folder;
     private final RowPacker packer;
+    private final int sampledTokens;
     private long examples;
     private long lossTokens;
 
     /**
      * @param maxTokens the maximum number of tokens per example
-     * @param packed whether several examples share a row
+     * @param spec tells whether several examples share a row, and how much room a bare prompt then needs
      */
-    ConversationSink(SetDestination destination, int maxTokens, boolean packed) throws IOException {
+    ConversationSink(SetDestination destination, int maxTokens, ExamplesSpec spec) throws IOException {
         this.destination = destination;
         this.rowLength = rowLength(maxTokens);
         this.folder = new RowFolder(
@@ -29,7 +31,8 @@ final class ConversationSink implements RowSink {
                 destination.tokenizer(),
                 rowLength,
                 MarkedToken.padding(destination.padTokenId()));
-        this.packer = packed ? new RowPacker(maxTokens) : null;
+        this.packer = spec.packed() ? new RowPacker(maxTokens) : null;
+        this.sampledTokens = spec.takesBarePrompts() ? spec.onPolicy().newTokens() : 0;
     }
 
     /** Returns the row length, which has one extra position because targets are shifted by one token. */
@@ -40,18 +43,18 @@ final class ConversationSink implements RowSink {
     @Override
     public void add(RowOutcome.Used example, ProvenanceFile.Source source) throws IOException {
         for (List<int[]> sample : example.samples()) {
-            add(sample.get(0), source);
+            add(sample.get(0), example.isBarePrompt() ? sampledTokens : 0, source);
         }
     }
 
-    private void add(int[] tokens, ProvenanceFile.Source source) throws IOException {
+    private void add(int[] tokens, int answerTokens, ProvenanceFile.Source source) throws IOException {
         examples++;
         lossTokens += ExampleEncoder.countLossTokens(tokens);
         if (packer == null) {
             write(new RowPacker.Row(tokens, List.of(source)));
             return;
         }
-        RowPacker.Row fullRow = packer.add(tokens, source);
+        RowPacker.Row fullRow = packer.add(tokens, answerTokens, source);
         if (fullRow != null) {
             write(fullRow);
         }

@@ -53,6 +53,11 @@ public record ExampleCounts(
         return setAside.values().stream().mapToLong(Long::longValue).sum();
     }
 
+    /** The number of used rows that have no answer, because the student of a teacher samples it. */
+    public long barePrompts() {
+        return notes.getOrDefault(RowOutcome.Note.BARE_PROMPT.description(), 0L);
+    }
+
     /** The counts as lines of text. */
     public List<String> lines() {
         List<String> lines = new ArrayList<>();

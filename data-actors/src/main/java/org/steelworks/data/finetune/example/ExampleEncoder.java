@@ -48,6 +48,7 @@ final class ExampleEncoder {
     private final int maxTokens;
     private final OverlengthPolicy overlengthPolicy;
     private final boolean needsAnswer;
+    private final boolean takesBarePrompts;
     private final ChatMarkers markers;
 
     /** A valid example with its location and field usage, which every outcome includes. */
@@ -80,6 +81,7 @@ final class ExampleEncoder {
         this.lossScope = lossScope;
         this.maxTokens = kind.readsPromptsOnly() ? request.objective().grpo().promptTokens() : request.sequenceLength();
         this.overlengthPolicy = request.examples().tooLong();
+        this.takesBarePrompts = request.examples().takesBarePrompts();
         this.needsAnswer =
                 kind.hasRewards() && !RunTraits.of(request.objective()).runsRewardProgram();
         this.markers = request.examples().specialInText().equals("token")
@@ -125,7 +127,13 @@ final class ExampleEncoder {
                 return row.apply((use, text) -> true).skipped(RowOutcome.SkipReason.NOT_FLAGGED, 0);
             }
             Encoded encoded = encode(answered.conversation(), lossFlags);
-            return conversationOutcome(row.apply(encoded.isRendered()), answered, encoded);
+            RowOutcome outcome = conversationOutcome(row.apply(encoded.isRendered()), answered, encoded);
+            if (!takesBarePrompts || !(outcome instanceof RowOutcome.Skipped)) {
+                return outcome;
+            }
+            // The student replaces the last answer, so only the prompt has to fit.
+            List<ChatMessage> messages = answered.conversation().messages();
+            return barePrompt(row, answered.conversation().withMessages(messages.subList(0, messages.size() - 1)));
         }
         if (example instanceof Example.Pair pair) {
             Encoded chosen = encodeWithLossOnLastAnswer(withAnswer(pair.conversation(), pair.chosen()));
@@ -135,11 +143,24 @@ final class ExampleEncoder {
                     : chosen.isRendered().and(rejected.isRendered()).test(use, text);
             return pair(row.apply(isRendered), pair, List.of(toSingleTurn(chosen), toSingleTurn(rejected)));
         }
+        if (takesBarePrompts) {
+            return barePrompt(row, example.conversation());
+        }
         Encoded encoded = chatEncoder.encodePrompt(example.conversation());
         return prompt(
                 row.apply(encoded.isRendered()),
                 (Example.Prompt) example,
                 EncodedTurn.concatenate(encoded.samples().get(0)));
+    }
+
+    /** Encodes a generation prompt as an SFT example without targets. */
+    private RowOutcome barePrompt(Function<BiPredicate<Use, String>, Row> rowOf, ParsedConversation prompt) {
+        Encoded encoded = chatEncoder.encodePrompt(prompt);
+        int[] tokens = turnsWithLossMask(encoded.samples().get(0));
+        Row row = rowOf.apply(encoded.isRendered());
+        return tokens.length >= maxTokens
+                ? row.skipped(RowOutcome.SkipReason.NO_ROOM, tokens.length)
+                : row.used(List.of(List.of(tokens)), null, tokens.length, List.of(RowOutcome.Note.BARE_PROMPT));
     }
 
     private Encoded encode(ParsedConversation dialog, List<Boolean> lossFlags) {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.steelworks.core.example.PairSample;
 import org.steelworks.core.example.RowScorer;
@@ -37,8 +38,25 @@ public final class ExampleRows {
     private final ExampleTally tally = new ExampleTally();
     private final List<Part> parts = new ArrayList<>();
 
+    /** What a set of rows is for. */
+    private enum Role {
+        TRAIN("train-"),
+        VALIDATION("validation-"),
+        /** Bare prompts have no cross-entropy, so a validation has either them or answers. */
+        VALIDATION_PROMPTS("validation-prompts-");
+
+        private final String folderPrefix;
+
+        Role(String folderPrefix) {
+            this.folderPrefix = folderPrefix;
+        }
+    }
+
     /** The training or validation rows of one source. */
-    private record Part(ExamplesSpec.Source source, boolean isTrain, RowSink sink) {}
+    private record Part(ExamplesSpec.Source source, Role role, RowSink sink) {}
+
+    /** Where the held-out examples of one source go. */
+    private record HeldOut(RowSink answers, RowSink barePrompts) {}
 
     private ExampleRows(
             RowsRequest request,
@@ -133,8 +151,8 @@ public final class ExampleRows {
         try (InvalidRowsFile rejects = new InvalidRowsFile(out)) {
             for (int i = 0; i < spec.train().size(); i++) {
                 ExamplesSpec.Source source = spec.train().get(i);
-                RowSink train = concatenateSources && i > 0 ? parts.get(0).sink() : sink(source, true, i);
-                RowSink heldOut = spec.validationShare() > 0 ? sink(source, false, i) : train;
+                RowSink train = concatenateSources && i > 0 ? parts.get(0).sink() : sink(source, Role.TRAIN, i);
+                HeldOut heldOut = spec.validationShare() > 0 ? heldOut(source, i) : null;
                 read(
                         stream,
                         trainFiles.get(i),
@@ -144,17 +162,16 @@ public final class ExampleRows {
                         example -> overlap.add(example.questionHash(), true));
             }
             for (int i = 0; i < validationFiles.size(); i++) {
-                ExamplesSpec.Source source = validationFiles.get(i).source();
-                RowSink sink = sink(source, false, i);
                 read(
                         stream,
                         validationFiles.get(i),
                         rejects,
-                        sink,
-                        sink,
+                        null,
+                        heldOut(validationFiles.get(i).source(), i),
                         example -> overlap.add(example.questionHash(), false));
             }
             overlap.warning().ifPresent(tally::note);
+            Role validation = chooseValidation();
             ExampleCounts counts = tally.counts();
             String unknownColumnError = DatasetRejectionRule.unknownColumnError(spec.fields(), counts.input());
             if (!unknownColumnError.isEmpty()) {
@@ -166,42 +183,76 @@ public final class ExampleRows {
                         + (counts.used() == 0 ? "" : ", or raise data.max_bad"));
             }
             checkSplitsNotEmpty(counts, rejects.firstError());
-            return new RowsReport(sampleLength(), publish(true), publish(false), counts);
+            return new RowsReport(sampleLength(), publish(Role.TRAIN), publish(validation), counts);
         }
     }
 
-    private RowSink sink(ExamplesSpec.Source source, boolean isTrain, int number) throws IOException {
-        String name = (isTrain ? "train-" : "validation-") + (number + 1);
+    /** Prefers held-out answers to bare prompts, and tells the user what that means for the validation loss. */
+    private Role chooseValidation() {
+        long answers = examples(Role.VALIDATION);
+        long prompts = examples(Role.VALIDATION_PROMPTS);
+        if (prompts == 0) {
+            return Role.VALIDATION;
+        }
+        if (answers == 0) {
+            tally.note(
+                    "no held-out example has an answer, so the validation loss is not a cross-entropy: it is the divergence"
+                            + " from the teacher on the student's greedy answers");
+            return Role.VALIDATION_PROMPTS;
+        }
+        tally.note("the validation loss is the cross-entropy of the held-out examples with an answer (" + answers
+                + "), and leaves out those without (" + prompts + ")");
+        return Role.VALIDATION;
+    }
+
+    private long examples(Role role) {
+        return parts.stream()
+                .filter(part -> part.role() == role)
+                .mapToLong(part -> part.sink().examples())
+                .sum();
+    }
+
+    private HeldOut heldOut(ExamplesSpec.Source source, int number) throws IOException {
+        RowSink answers = sink(source, Role.VALIDATION, number);
+        return new HeldOut(
+                answers,
+                request.examples().takesBarePrompts() ? sink(source, Role.VALIDATION_PROMPTS, number) : answers);
+    }
+
+    private RowSink sink(ExamplesSpec.Source source, Role role, int number) throws IOException {
+        String name = role.folderPrefix + (number + 1);
         SetDestination destination = SetDestination.of(out, name, source.weight(), request.tokenizer(), tokenizer);
         RowSink sink =
                 switch (request.objective().kind()) {
                     case DPO -> new PairSink(destination, request.sequenceLength(), referenceScorer);
                     case GRPO -> new PromptSink(destination);
-                    default ->
-                        new ConversationSink(
-                                destination,
-                                request.sequenceLength(),
-                                request.examples().packed());
+                    default -> new ConversationSink(destination, request.sequenceLength(), request.examples());
                 };
-        parts.add(new Part(source, isTrain, sink));
+        parts.add(new Part(source, role, sink));
         return sink;
     }
 
+    /**
+     * @param train null if all examples are held out
+     * @param heldOut null if none is
+     */
     private void read(
             ExampleStream stream,
             ExampleFiles files,
             InvalidRowsFile rejects,
             RowSink train,
-            RowSink heldOut,
+            HeldOut heldOut,
             Consumer<RowOutcome.Used> onExample)
             throws IOException {
         double validationFraction = request.examples().validationShare();
-        long examplesBefore = train.examples();
+        AtomicBoolean filledMainSet = new AtomicBoolean();
         stream.forEach(files, tally, progress, (file, outcome) -> {
             if (outcome instanceof RowOutcome.Used example) {
                 onExample.accept(example);
-                (QuestionHash.isHeldOut(example.questionHash(), validationFraction) ? heldOut : train)
-                        .add(example, new ProvenanceFile.Source(name(files, file), example.line()));
+                boolean isTrain = train != null && !QuestionHash.isHeldOut(example.questionHash(), validationFraction);
+                filledMainSet.compareAndSet(false, isTrain || train == null);
+                RowSink sink = isTrain ? train : example.isBarePrompt() ? heldOut.barePrompts() : heldOut.answers();
+                sink.add(example, new ProvenanceFile.Source(name(files, file), example.line()));
             } else if (outcome instanceof RowOutcome.Invalid row) {
                 if (row.isFatal()) {
                     throw new IOException(InvalidRowsFile.describe(file, row));
@@ -209,7 +260,7 @@ public final class ExampleRows {
                 rejects.add(file, row);
             }
         });
-        if (train.examples() == examplesBefore) {
+        if (!filledMainSet.get()) {
             emptySources.add(files.source());
         }
     }
@@ -231,8 +282,7 @@ public final class ExampleRows {
                     emptySources.get(0).path() + ": no example is left of it. " + String.join("; ", counts.lines())
                             + (firstInvalidRow.isEmpty() ? "" : ". The first bad row: " + firstInvalidRow));
         }
-        boolean isAnyHeldOut =
-                parts.stream().anyMatch(part -> !part.isTrain() && part.sink().examples() > 0);
+        boolean isAnyHeldOut = examples(Role.VALIDATION) + examples(Role.VALIDATION_PROMPTS) > 0;
         if (request.examples().validationShare() > 0 && !isAnyHeldOut) {
             throw new IOException("data.validation: of " + counts.used() + " examples, none is held out with share "
                     + request.examples().validationShare() + "; raise it, or name a file with held-out examples");
@@ -250,10 +300,10 @@ public final class ExampleRows {
                         .orElse(rowLength);
     }
 
-    private List<RowsReport.RowSet> publish(boolean isTrain) throws IOException {
+    private List<RowsReport.RowSet> publish(Role role) throws IOException {
         List<RowsReport.RowSet> sets = new ArrayList<>();
         for (Part part : parts) {
-            if (part.isTrain() == isTrain && part.sink().examples() > 0) {
+            if (part.role() == role && part.sink().examples() > 0) {
                 RowsReport.RowSet set = part.sink().publish(tokenizer, sampleLength());
                 sets.add(part.source().hasWeight() ? set : set.weightedBySize());
             }

@@ -120,7 +120,7 @@ public final class RowLengths {
         RowPacker packer = new RowPacker(request.sequenceLength());
         List<Integer> rows = new ArrayList<>();
         for (int length : examples) {
-            RowPacker.Row full = packer.add(new int[length], null);
+            RowPacker.Row full = packer.add(new int[length], 0, null);
             if (full != null) {
                 rows.add(full.tokens().length);
             }

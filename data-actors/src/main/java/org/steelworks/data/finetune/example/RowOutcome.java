@@ -40,6 +40,10 @@ sealed interface RowOutcome {
             List<FieldUse> fieldUses,
             String chatMarker)
             implements RowOutcome {
+        boolean isBarePrompt() {
+            return notes.contains(Note.BARE_PROMPT);
+        }
+
         /** The outcome of an example that is only read, without a tokenizer. */
         static Used withoutTokens(long line, Example example, RowValue row) {
             return new Used(
@@ -92,6 +96,7 @@ sealed interface RowOutcome {
         UNDESIRABLE("labelled as undesirable"),
         EQUAL_ANSWERS("chosen and rejected are equal"),
         LONG_PROMPT("prompt longer than grpo.prompt_tokens"),
+        NO_ROOM("prompt leaves no room for an answer in data.sequence_length"),
         LONG_ROW("row longer than " + ExampleEncoder.MAX_ROW_BYTES + " bytes");
 
         private final String description;
@@ -111,6 +116,7 @@ sealed interface RowOutcome {
         SPLIT("split into several samples, because later prompts do not repeat earlier turns exactly"),
         OMITTED("has text that the chat template omits; see data.template and data.thinking"),
         UNFLAGGED("has an answer that is flagged to have no loss"),
+        BARE_PROMPT("only as a prompt, whose answer the student samples"),
         UNASKED("begins with an answer, which is only read"),
         UNANSWERED("ends with a question, which is left out");
 

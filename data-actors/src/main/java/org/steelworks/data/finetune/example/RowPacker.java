@@ -23,12 +23,16 @@ final class RowPacker {
         private final List<ProvenanceFile.Source> sources = new ArrayList<>();
         private int usedTokens;
 
+        /** The used tokens, and the room that is kept for sampled answers. */
+        private int reservedTokens;
+
         OpenRow(int length) {
             this.tokens = new int[length];
         }
 
-        void add(int[] example, ProvenanceFile.Source source) {
+        void add(int[] example, int size, ProvenanceFile.Source source) {
             sources.add(source);
+            reservedTokens += size;
             System.arraycopy(example, 0, tokens, usedTokens, example.length);
             // The first token has no loss, because the tokens before it belong to another example.
             tokens[usedTokens] = MarkedToken.withExampleStart(MarkedToken.context(MarkedToken.id(example[0])));
@@ -48,16 +52,21 @@ final class RowPacker {
         this.length = length;
     }
 
-    /** Adds an example. Returns a finished row, or null. */
-    Row add(int[] example, ProvenanceFile.Source source) {
+    /**
+     * Adds an example. Returns a finished row, or null.
+     *
+     * @param answerTokens the room to keep for an answer that the example gets later, as far as a row has it
+     */
+    Row add(int[] example, int answerTokens, ProvenanceFile.Source source) {
+        int size = example.length + Math.min(answerTokens, length - example.length);
         for (OpenRow row : openRows) {
-            if (length - row.usedTokens >= example.length) {
-                row.add(example, source);
+            if (length - row.reservedTokens >= size) {
+                row.add(example, size, source);
                 return null;
             }
         }
         OpenRow row = new OpenRow(length);
-        row.add(example, source);
+        row.add(example, size, source);
         openRows.add(row);
         return openRows.size() > MAX_OPEN_ROWS ? openRows.remove(0).row() : null;
     }

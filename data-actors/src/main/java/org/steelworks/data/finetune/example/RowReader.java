@@ -1,5 +1,7 @@
 package org.steelworks.data.finetune.example;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.steelworks.core.spec.ExamplesSpec;
@@ -15,10 +17,15 @@ import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordParser;
 import org.steelworks.text.chat.InvalidConversation;
 
-/** Parses a row's bytes into an example. This part of encoding needs no tokenizer. Thread-safe. */
-record RowReader(ExampleReader reader, AnswerKeyRule referenceAnswerRule) {
+/**
+ * Parses a row's bytes into an example. This part of encoding needs no tokenizer. Thread-safe.
+ *
+ * @param spec if it takes bare prompts, an SFT row without an answer is read as an {@link Example.Prompt}
+ */
+record RowReader(ExamplesSpec spec, ExampleReader reader, AnswerKeyRule referenceAnswerRule) {
     RowReader(ExamplesSpec spec, RunKind kind, AnswerKeyRule referenceAnswerRule) {
         this(
+                spec,
                 new ExampleReader(kind, ExampleFormat.form(spec.format()), new FieldMap(spec.fields())),
                 referenceAnswerRule);
     }
@@ -52,14 +59,56 @@ record RowReader(ExampleReader reader, AnswerKeyRule referenceAnswerRule) {
                     RecordParser.excerpt(line));
         }
         try {
-            RowValue row = RowValue.of(json.object());
-            Example example = reader.read(row);
+            ParsedRow parsed = parse(json.object());
+            RowValue row = parsed.row();
+            Example example = parsed.example();
             if (example instanceof Example.Prompt prompt) {
                 referenceAnswerRule.inputFields(prompt.fields()).forEach(row::markAsRewardInput);
             }
             return onExample.apply(example, row);
         } catch (InvalidConversation e) {
             return new RowOutcome.Invalid(line.number(), e, RecordParser.excerpt(line));
+        }
+    }
+
+    /** An example, and the row in which its reader has marked the values that it used. */
+    private record ParsedRow(Example example, RowValue row) {
+        static ParsedRow of(JsonNode json, ExampleReader reader) {
+            RowValue row = RowValue.of(json);
+            return new ParsedRow(reader.read(row), row);
+        }
+    }
+
+    private ParsedRow parse(JsonNode json) {
+        try {
+            ParsedRow parsed = ParsedRow.of(json, reader);
+            boolean endsWithQuestion =
+                    parsed.example() instanceof Example.Supervised answered && answered.droppedTrailingMessages() > 0;
+            return endsWithQuestion && spec.takesBarePrompts() ? asPrompt(json).orElse(parsed) : parsed;
+        } catch (InvalidConversation e) {
+            boolean mayLackAnswer =
+                    e.kind() == InvalidConversation.Cause.NO_ANSWER || e.kind() == InvalidConversation.Cause.EMPTY;
+            if (spec.onPolicy() == null || !mayLackAnswer) {
+                throw e;
+            }
+            ParsedRow prompt = asPrompt(json).orElseThrow(() -> e);
+            if (!spec.takesBarePrompts()) {
+                throw new InvalidConversation(
+                        InvalidConversation.Cause.NO_ANSWER,
+                        "the record",
+                        "is a prompt without an answer",
+                        "an answer, or distill.on_policy: 1, with which the student samples every answer");
+            }
+            return prompt;
+        }
+    }
+
+    private Optional<ParsedRow> asPrompt(JsonNode json) {
+        try {
+            return Optional.of(ParsedRow.of(json, new ExampleReader(RunKind.GRPO, reader.form(), reader.fields())));
+        } catch (InvalidConversation notAPrompt) {
+            // The caller has the more specific finding about the row.
+            return Optional.empty();
         }
     }
 }

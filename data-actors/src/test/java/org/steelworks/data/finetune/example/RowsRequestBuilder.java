@@ -35,6 +35,7 @@ final class RowsRequestBuilder {
     OverlengthPolicy overlengthPolicy = OverlengthPolicy.DROP;
     Map<FieldRole, String> fields = Map.of();
     boolean packed;
+    ExamplesSpec.OnPolicy onPolicy;
     double maxInvalidFraction = 0.05;
     AnswerKeyRule answerKeyRule = AnswerKeyRule.NONE;
     List<String> rewardCommand = List.of();
@@ -70,7 +71,8 @@ final class RowsRequestBuilder {
                         overlengthPolicy,
                         packed,
                         maxInvalidFraction,
-                        1),
+                        1,
+                        onPolicy),
                 kind == RunKind.GRPO ? new ObjectiveSpec(0, grpo) : RecipeReader.objective(kind, List.of()),
                 maxLength,
                 tokenizer,

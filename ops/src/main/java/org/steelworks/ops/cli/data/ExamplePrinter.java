@@ -24,11 +24,12 @@ record ExamplePrinter(Tokenizer tokenizer, PrintWriter out) {
         for (int i = 0; i < example.rows().size(); i++) {
             int[] row = example.rows().get(i);
             long targetTokens = Arrays.stream(row).filter(MarkedToken::isTarget).count();
-            out.println(
-                    "── " + InputReport.escapeControlCharacters(example.file().toString()) + ", line " + example.line()
-                            + (isPair ? ", " + PAIR_LABELS.get(i) : "")
-                            + (example.isTrain() ? "" : ", held out") + ": " + row.length + " tokens, " + targetTokens
-                            + " in the loss");
+            boolean isBarePrompt = targetTokens == 0 && example.fields() == null;
+            out.println("── "
+                    + InputReport.escapeControlCharacters(example.file().toString()) + ", line " + example.line()
+                    + (isPair ? ", " + PAIR_LABELS.get(i) : "")
+                    + (example.isTrain() ? "" : ", held out") + ": " + row.length + " tokens, "
+                    + (isBarePrompt ? "a prompt whose answer the student samples" : targetTokens + " in the loss"));
             out.println(SampleText.escaped(ExamplePreview.withLossMarkers(tokenizer, row)));
         }
         if (example.fields() != null) {

@@ -5,10 +5,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RunInputCopies;
+import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.history.RunInputs;
@@ -46,7 +48,7 @@ public final class PipelineStages {
     }
 
     /**
-     * Resolves a stage's recipe with the model of the preceding training stage. Blocks on disk I/O.
+     * Resolves a stage's recipe with the earlier stages' models that it starts or learns from. Blocks on disk I/O.
      *
      * @param options overrides, as in {@link Overrides}
      * @throws RecipeException if that model is missing or incompatible with the recipe
@@ -58,6 +60,13 @@ public final class PipelineStages {
             overrides.add(key + "="
                     + JsonNodeFactory.instance.textNode(
                             folder(previousTrainingStage(stage)).toString()));
+        }
+        if (kind(stage).trains()) {
+            recipes.get(stage).training().train().distill().stream()
+                    .flatMapToInt(distill -> DistillSpec.stageOf(distill.source()).stream())
+                    .forEach(number -> overrides.add(FixedRecipeKeys.TEACHER + "="
+                            + JsonNodeFactory.instance.textNode(
+                                    folder(number - 1).toString())));
         }
         overrides.addAll(options);
         return RunRecipes.reader()

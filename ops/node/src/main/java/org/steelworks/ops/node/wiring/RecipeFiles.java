@@ -78,6 +78,7 @@ public final class RecipeFiles {
     private void checkTraining(RunSpec.Training run) {
         checkModel("model.init", run.model().init());
         checkExists("model.tokenizer", run.model().tokenizer());
+        checkModel("distill.teacher", run.teacherPath().orElse(null));
         checkShards("data.train", run.data().train());
         checkShards("data.validation", run.data().validation());
         if (run.fork() != null) {

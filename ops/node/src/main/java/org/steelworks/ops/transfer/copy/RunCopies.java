@@ -129,7 +129,7 @@ public final class RunCopies {
 
     /** Whether workers need the initial model's weights or tokenizer even when they resume from a later state. */
     private static boolean needsInitialModel(RunSetup setup) {
-        return setup.needsInitialWeights() || setup.traits().hasRollouts();
+        return setup.needsInitialWeights() || setup.traits().kind().hasRewards();
     }
 
     private boolean lacksInitialModel(RunSetup setup, Base base) {

@@ -76,8 +76,8 @@ public record S3Input(S3Url url, Part part) {
      * @param encoded whether its examples are already tokenized
      */
     public static List<S3Input> neededAtStart(RunSpec.Training run, boolean encoded) {
-        List<S3Input> inputs =
-                new ArrayList<>(fromPaths(Stream.ofNullable(run.model().init()), Part.MODEL));
+        List<S3Input> inputs = new ArrayList<>(fromPaths(
+                Stream.concat(Stream.ofNullable(run.model().init()), run.teacherPath().stream()), Part.MODEL));
         inputs.addAll(encoded ? List.of() : examples(run));
         return inputs;
     }

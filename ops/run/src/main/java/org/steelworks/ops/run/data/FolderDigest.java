@@ -21,7 +21,8 @@ import org.steelworks.ops.remote.hub.RepositoryFiles;
 final class FolderDigest {
     private FolderDigest() {}
 
-    static String of(Path folder) throws IOException {
+    /** @param key the recipe key that names the model */
+    static String of(String key, Path folder) throws IOException {
         MessageDigest sha256 = Sha256.digest();
         List<Path> files = Disk.list(folder, FolderDigest::isHashed);
         if (HubName.ofSnapshot(folder).isPresent() && files.stream().anyMatch(Files::isSymbolicLink)) {
@@ -32,7 +33,7 @@ final class FolderDigest {
                     .toList();
         }
         if (files.isEmpty()) {
-            throw new IOException("model.init " + folder + " holds no safetensors file and no config.json");
+            throw new IOException(key + " " + folder + " holds no safetensors file and no config.json");
         }
         for (Path file : files) {
             sha256.update(file.getFileName().toString().getBytes(StandardCharsets.UTF_8));

@@ -12,6 +12,7 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.ledger.BlockTable;
 import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.ledger.ShardEntry;
+import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.spec.DataSpec;
@@ -286,7 +287,11 @@ public final class RunDataState {
         }
         if (spec.model().init() != null) {
             digestByPath.put(
-                    spec.model().init(), FolderDigest.of(Path.of(spec.model().init())));
+                    spec.model().init(),
+                    FolderDigest.of(FixedRecipeKeys.INIT, Path.of(spec.model().init())));
+        }
+        for (String teacher : spec.teacherPath().stream().toList()) {
+            digestByPath.put(teacher, FolderDigest.of(FixedRecipeKeys.TEACHER, Path.of(teacher)));
         }
         return SpecDigest.of(
                 spec,

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.s3.S3Cache;
@@ -48,7 +49,7 @@ public final class RunRecipes {
 
     private static void fetchModelMetadata(String key, S3Url model) throws IOException {
         try (S3Copies copies = new S3Copies(S3Progress.NONE)) {
-            if (key.equals("model.init")) {
+            if (FixedRecipeKeys.COPIED_MODELS.contains(key)) {
                 copies.requireModel(model);
             }
             copies.fetch(List.of(new S3Input(model, S3Input.Part.DESCRIPTION)));

@@ -10,7 +10,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Arithmetic;
@@ -35,6 +38,7 @@ import org.steelworks.ops.run.files.RunTokenizer;
 import org.steelworks.ops.run.files.SettingsRule;
 import org.steelworks.ops.run.files.StartingModel;
 import org.steelworks.ops.run.identity.InputRecord;
+import org.steelworks.text.tokens.Tokenizer;
 
 /**
  * Prepares a run before its first step. Fine-tuning examples are tokenized once into shards in the run folder, so that
@@ -55,14 +59,17 @@ public final class TuningRun {
      * @param arithmetic the arithmetic version of the stored reference scores and the first chapter; null in folders of
      *     earlier releases
      * @param listedEnds additional tokens that end a GRPO completion; a run stored without them resumes without them
+     * @param stopIds the tokens that end an answer which the student of a teacher samples
      */
     private record Preparation(
             String start,
             String tokenizer,
             RowsReport rows,
             Arithmetic arithmetic,
-            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> listedEnds) {
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> listedEnds,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> stopIds) {
         Preparation {
+            stopIds = stopIds == null ? List.of() : stopIds;
             listedEnds = listedEnds == null ? List.of() : listedEnds;
         }
     }
@@ -145,7 +152,8 @@ public final class TuningRun {
                         dir.resolve(RunTokenizer.FOLDER).toString(),
                         preparation.rows(),
                         preparation.arithmetic(),
-                        preparation.listedEnds()));
+                        preparation.listedEnds(),
+                        preparation.stopIds()));
     }
 
     private static void write(Path dir, Preparation preparation) throws IOException {
@@ -227,7 +235,8 @@ public final class TuningRun {
         TrainedChatFormat prompt =
                 new TrainedChatFormat(request.template(), model.generationConfig(), TuningExamples.classes(spec));
         prompt.write(dir);
-        Path initialWeights = InitialWeights.weights(model, dir, spec.traits().hasRollouts() ? prompt : null);
+        List<Integer> stopIds = spec.traits().hasTeacher() ? stopIds(prompt, tokenizer) : List.of();
+        Path initialWeights = InitialWeights.weights(model, dir, spec.kind().hasRewards() ? prompt : null);
         RowsReport rows;
         if (spec.traits().precomputesReference()) {
             rows = new ReferencePass(
@@ -241,13 +250,28 @@ public final class TuningRun {
                     request, spec.data().order(), folder, (tokens, count) -> new double[count], progress);
         }
         List<Integer> extraEosIds =
-                spec.traits().hasRollouts() ? CompletionScorer.listedEnds(prompt, initialWeights) : List.of();
+                spec.kind().hasRewards() ? CompletionScorer.listedEnds(prompt, initialWeights) : List.of();
         write(
                 dir,
                 new Preparation(
-                        initialWeights.toString(), tokenizer.toString(), rows, newest.forNewRun(spec), extraEosIds));
+                        initialWeights.toString(),
+                        tokenizer.toString(),
+                        rows,
+                        newest.forNewRun(spec),
+                        extraEosIds,
+                        stopIds));
         Disk.delete(dir.resolve(REFERENCE_STEP));
         Disk.delete(dir.resolve(ReferencePass.FOLDER));
+    }
+
+    /** The template's end of turn and the model's EOS tokens. A fork may begin to sample, so every student records them. */
+    private static List<Integer> stopIds(TrainedChatFormat prompt, Path tokenizer) throws IOException {
+        Set<Integer> ids = new TreeSet<>(CompletionScorer.eosTokenIds(tokenizer));
+        ids.addAll(InferenceDefaults.eosTokenIds(prompt.generation()));
+        try (Tokenizer opened = Tokenizer.open(tokenizer)) {
+            prompt.endToken(opened).ifPresent(ids::add);
+        }
+        return List.copyOf(ids);
     }
 
     /** The folder of {@code dpo.reference}, if the recipe names one. */
@@ -280,6 +304,7 @@ public final class TuningRun {
                 spec.data().order());
         long steps = steps(spec.train(), spec.examples(), preparation.rows().samples());
         return spec.withExtraEosTokenIds(preparation.listedEnds())
+                .mapDistill(distill -> distill.withStopIds(preparation.stopIds()))
                 .withEncodedData(
                         RunInputCopies.initialWeights(folder.getParent())
                                 .map(Path::toString)

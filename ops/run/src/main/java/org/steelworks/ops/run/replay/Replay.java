@@ -122,6 +122,11 @@ public final class Replay implements AutoCloseable {
         public StateSource frozenBaseSource() throws IOException {
             return files.frozenBaseSource();
         }
+
+        @Override
+        public StateSource teacherSource() throws IOException {
+            return files.teacherSource();
+        }
     }
 
     /** Returns the last completed step. */

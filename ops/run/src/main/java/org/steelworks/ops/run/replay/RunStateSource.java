@@ -71,6 +71,13 @@ public final class RunStateSource implements StateSource {
         return new RunStateSource(setup.withoutLora());
     }
 
+    @Override
+    public StateSource teacherSource() throws IOException {
+        return setup.traits().hasTeacher()
+                ? new RunStateSource(setup.withTeacherAsModel())
+                : StateSource.super.teacherSource();
+    }
+
     private void readCheckpoint(
             String folder, Bucket bucket, ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment)
             throws IOException {

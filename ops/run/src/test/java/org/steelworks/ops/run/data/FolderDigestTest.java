@@ -21,9 +21,9 @@ class FolderDigestTest {
             server.push("main", LocalHub.FIRST_COMMIT, LocalHub.tinyModel(local));
             Path snapshot = new Hub(server.settings(folder), HubProgress.NONE)
                     .fetch(new HubName(LocalHub.REPO_ID, ""), HubPart.MODEL);
-            assertThat(FolderDigest.of(snapshot)).isEqualTo(FolderDigest.of(local));
+            assertThat(FolderDigest.of("model.init", snapshot)).isEqualTo(FolderDigest.of("model.init", local));
             Files.createSymbolicLink(snapshot.resolve("consolidated.safetensors"), local.resolve("vocab.json"));
-            assertThat(FolderDigest.of(snapshot)).isEqualTo(FolderDigest.of(local));
+            assertThat(FolderDigest.of("model.init", snapshot)).isEqualTo(FolderDigest.of("model.init", local));
         }
     }
 }
