@@ -69,7 +69,8 @@ final class LayerCost {
                 }
                 StringBuilder line = new StringBuilder("{\"tokens\": " + length);
                 for (int side = 0; side < sides.size(); side++) {
-                    line.append(", \"%s_seconds\": %.3f".formatted(sides.get(side).name, medianAfterFirst(seconds[side])));
+                    line.append(
+                            ", \"%s_seconds\": %.3f".formatted(sides.get(side).name, medianAfterFirst(seconds[side])));
                 }
                 System.out.println(line + ", \"added_mib\": " + (residentMib() - idleMib) + "}");
             }
@@ -102,7 +103,8 @@ final class LayerCost {
         }
 
         double seconds(int length) {
-            int[] tokens = new SplittableRandom(1).ints(length + 1, 0, VOCABULARY).toArray();
+            int[] tokens =
+                    new SplittableRandom(1).ints(length + 1, 0, VOCABULARY).toArray();
             MicroBatch batch = MicroBatch.ofBlocks(tokens, 1, length);
             CausalLmLoss loss = CausalLmLoss.plain(MicroBatch.IGNORE_INDEX);
             long startNs = System.nanoTime();

@@ -2,6 +2,7 @@ package org.steelworks.gpu.kernel;
 
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
 /** The progress counter of a device thread. That thread advances it, and any thread may read it. */
 public final class DeviceProgress {
@@ -22,6 +23,14 @@ public final class DeviceProgress {
         if (progress != null) {
             progress.completedUnits.incrementAndGet();
         }
+    }
+
+    /** Wraps a cancel flag so that each poll also counts as a unit of work. */
+    public static BooleanSupplier countingPolls(BooleanSupplier cancelled) {
+        return () -> {
+            advance();
+            return cancelled.getAsBoolean();
+        };
     }
 
     /** Units of work so far. */

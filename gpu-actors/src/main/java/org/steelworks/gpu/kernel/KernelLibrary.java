@@ -32,6 +32,7 @@ public final class KernelLibrary implements AutoCloseable {
             "attention.ts",
             "block.ts",
             "cores.ts",
+            "distill.ts",
             "embedding.ts",
             "feed_forward.ts",
             "flash.ts",

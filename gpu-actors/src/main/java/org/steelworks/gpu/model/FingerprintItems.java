@@ -53,6 +53,10 @@ public final class FingerprintItems {
         if (!optimizerKernels.isEmpty()) {
             items.put("kernels." + optimizer.key(), equivalences.name(library.source(), optimizerKernels));
         }
+        train.distill()
+                .ifPresent(distill -> items.put(
+                        "kernels.distill",
+                        equivalences.name(library.source(), TrainingKernels.ofDistillation(model, distill, length))));
         arithmetic.recordIn(items);
         items.put("head.chunk_rows", Integer.toString(Head.chunkRows(model.vocabSize(), library, train.precision())));
         items.put("gradient.squares", GradientMean.SQUARES_ORDER);

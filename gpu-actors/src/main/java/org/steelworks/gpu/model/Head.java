@@ -124,7 +124,7 @@ final class Head {
     }
 
     /** Returns the LM head matrix prepared for matmuls. {@code scope} owns it unless it is cached. */
-    private RowBlocks lmHead(DeviceVectors weights, TensorScope scope) {
+    RowBlocks lmHead(DeviceVectors weights, TensorScope scope) {
         if (isCached(weights)) {
             return cached.lmHead;
         }
@@ -139,67 +139,112 @@ final class Head {
 
     /** Selects the gradient buffers. Frozen parameters get an empty tensor, for which the kernels skip the gradient. */
     private GradBuffers gradBuffers(DeviceVectors modelGradients, RowBlocks lmHead, TensorScope scope) {
-        if (!modelGradients.isAdapter()) {
-            return new GradBuffers(modelGradients.lmHead(), modelGradients.finalNormWeight());
-        }
+        return modelGradients.isAdapter()
+                ? emptyGradients(lmHead, scope)
+                : new GradBuffers(modelGradients.lmHead(), modelGradients.finalNormWeight());
+    }
+
+    private GradBuffers emptyGradients(RowBlocks lmHead, TensorScope scope) {
         DeviceTensor emptyGradient = scope.own(memory.zeros(0));
         return new GradBuffers(
                 new RowBlocks(Collections.nCopies(lmHead.blocks().size(), emptyGradient)), emptyGradient);
     }
 
     /**
-     * Computes the loss and the input gradient, and writes the gradients of the LM head and final norm.
+     * What the kernel of a loss reads and writes, for all chunks.
      *
+     * @param input the normed hidden states
+     * @param inputGradient empty in a pass without gradients
+     */
+    record Operands(
+            DeviceTensor input,
+            RowBlocks lmHead,
+            DeviceTensor targets,
+            DeviceTensor inputGradient,
+            RowBlocks lmHeadGradient,
+            DeviceTensor isBf16) {}
+
+    /** Computes a loss on the logits of one chunk, and its gradients. */
+    interface ChunkLoss {
+        /** @param rows the {@code chunk} of {@code kernels/head.ts} */
+        void compute(Operands operands, DeviceTensor rows);
+    }
+
+    /**
+     * Computes the cross-entropy and the input gradient, and writes the gradients of the LM head and final norm.
+     *
+     * @param targetTokens the positions that need logits, or null for all
      * @param lossScale the upstream gradient of the loss sum
      */
-    Result forwardBackward(Pass pass, double lossScale, DeviceVectors target, boolean accumulate) {
+    Result forwardBackward(
+            Pass pass, TargetTokens targetTokens, double lossScale, DeviceVectors target, boolean accumulate) {
         try (TensorScope scope = new TensorScope()) {
-            List<DeviceTensor> normed = norm.callAll(scope, pass.h, gain(pass.weights, logitDivisor, scope), eps);
-            DeviceTensor normedHidden = normed.get(0);
-            DeviceTensor gradient =
-                    scope.own(library.kernel("head_gradient_rows").call(normedHidden));
-            DeviceTensor sum = scope.own(library.kernel("zero_sum").call(normedHidden));
+            DeviceTensor sum = scope.own(library.kernel("zero_sum").call(pass.h));
             DeviceTensor lossParameters = scope.own(lossParameters(pass.loss, lossScale));
-            RowBlocks lmHead = lmHead(pass.weights, scope);
-            GradBuffers gradBuffers = gradBuffers(target, lmHead, scope);
             Kernel chunkKernel = library.kernel("head_chunk");
-            Chunks chunks = new Chunks(pass.positions(), pass.loss.ignoreIndex(), accumulate);
-            forEachChunk(chunks, pass.cancellation, rows -> chunkKernel
+            ChunkLoss crossEntropy = (operands, rows) -> chunkKernel
                     .callWithList(
-                            lmHead.remainingBlocksWith(gradBuffers.lmHead()),
-                            normedHidden,
-                            lmHead.first(),
-                            pass.targets,
-                            gradient,
-                            gradBuffers.lmHead().first(),
+                            operands.lmHead.remainingBlocksWith(operands.lmHeadGradient),
+                            operands.input,
+                            operands.lmHead.first(),
+                            operands.targets,
+                            operands.inputGradient,
+                            operands.lmHeadGradient.first(),
                             sum,
                             rows,
                             lossParameters,
                             narrow)
-                    .close());
-            DeviceTensor inputGradient = normBackward(pass, gradient, normed.get(1), gradBuffers, accumulate);
-            return new Result(HostCopy.scalar(library, sum), inputGradient);
+                    .close();
+            DeviceTensor gradient = backward(pass, targetTokens, crossEntropy, target, accumulate);
+            return new Result(HostCopy.scalar(library, sum), gradient);
         }
     }
 
     /**
-     * Like {@link #forwardBackward}, but skips prompt and padding positions. The batch must have at least one target.
+     * Runs a loss on all chunks, and writes the gradients of the LM head and final norm.
+     *
+     * @param targetTokens the positions that need logits, or null for all
+     * @return the gradient of the head's input, which the caller owns
      */
-    Result forwardBackwardOnTargets(
-            Pass pass, TargetTokens targetTokens, double lossScale, DeviceVectors gradBuffers, boolean accumulate) {
-        MicroBatch row = targetTokens.row();
+    DeviceTensor backward(
+            Pass pass, TargetTokens targetTokens, ChunkLoss loss, DeviceVectors target, boolean accumulate) {
         try (TensorScope scope = new TensorScope()) {
-            Gathered gathered = gather(pass, row, scope);
-            Result result = forwardBackward(gathered.pass, lossScale, gradBuffers, accumulate);
-            return new Result(result.lossSum(), scatter(scope.own(result.gradient()), gathered, pass));
+            if (targetTokens != null) {
+                Gathered gathered = gather(pass, targetTokens.row(), scope);
+                return scatter(scope.own(backward(gathered.pass, null, loss, target, accumulate)), gathered, pass);
+            }
+            List<DeviceTensor> normed = norm.callAll(scope, pass.h, gain(pass.weights, logitDivisor, scope), eps);
+            DeviceTensor gradient =
+                    scope.own(library.kernel("head_gradient_rows").call(normed.get(0)));
+            RowBlocks lmHead = lmHead(pass.weights, scope);
+            GradBuffers gradBuffers = gradBuffers(target, lmHead, scope);
+            Operands operands = new Operands(normed.get(0), lmHead, pass.targets, gradient, gradBuffers.lmHead, narrow);
+            Chunks chunks = new Chunks(pass.positions(), pass.loss.ignoreIndex(), accumulate);
+            forEachChunk(chunks, pass.cancellation, rows -> loss.compute(operands, rows));
+            return normBackward(pass, gradient, normed.get(1), gradBuffers, accumulate);
         }
     }
 
-    /** Like {@link #lossSum}, but skips prompt and padding positions. The batch must have at least one target. */
-    double lossSumOnTargets(Pass pass, TargetTokens targetTokens) {
+    /** Like {@link #backward}, without gradients. The loss must accept empty gradient tensors. */
+    void forward(Pass fullPass, TargetTokens targetTokens, ChunkLoss loss) {
         try (TensorScope scope = new TensorScope()) {
-            return lossSum(gather(pass, targetTokens.row(), scope).pass);
+            Pass pass = onTargets(fullPass, targetTokens, scope);
+            RowBlocks lmHead = lmHead(pass.weights, scope);
+            GradBuffers none = emptyGradients(lmHead, scope);
+            DeviceTensor input = normed(pass.h, pass.weights, scope);
+            Operands operands = new Operands(input, lmHead, pass.targets, none.finalNormWeight, none.lmHead, narrow);
+            Chunks chunks = new Chunks(pass.positions(), pass.loss.ignoreIndex(), true);
+            forEachChunk(chunks, pass.cancellation, rows -> loss.compute(operands, rows));
         }
+    }
+
+    /** Returns the rows that the LM head multiplies, which {@code scope} owns. */
+    DeviceTensor input(Pass pass, TargetTokens targetTokens, TensorScope scope) {
+        return normed(onTargets(pass, targetTokens, scope).h, pass.weights, scope);
+    }
+
+    private Pass onTargets(Pass pass, TargetTokens targetTokens, TensorScope scope) {
+        return targetTokens == null ? pass : gather(pass, targetTokens.row(), scope).pass;
     }
 
     /** Like {@link #objectiveForwardBackward}, but computes logits only at positions with a target. */
@@ -352,9 +397,14 @@ final class Head {
         return new TokenObjective.TokenScores(batch.batch(), batch.length(), lossMask, logProbs, entropies);
     }
 
-    /** Loss sum over the targets without gradients. */
-    double lossSum(Pass pass) {
+    /**
+     * Loss sum over the targets without gradients.
+     *
+     * @param targetTokens the positions that need logits, or null for all
+     */
+    double lossSum(Pass fullPass, TargetTokens targetTokens) {
         try (TensorScope scope = new TensorScope()) {
+            Pass pass = onTargets(fullPass, targetTokens, scope);
             DeviceTensor normedHidden = normed(pass.h, pass.weights, scope);
             DeviceTensor sum = scope.own(library.kernel("zero_sum").call(normedHidden));
             DeviceTensor lossParameters = scope.own(lossParameters(pass.loss, 1));

@@ -173,18 +173,29 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
         return batch * length;
     }
 
-    /** Counts the targets other than {@code ignoreIndex}. Throws if an id or target is outside the vocabulary. */
+    /** Returns the same rows, with the last token of a vocabulary in place of each id beyond it. */
+    MicroBatch withIdsBelow(int vocabSize) {
+        ByteBuffer limited = AlignedBuffers.allocate(DType.I64, tokenCount());
+        IntStream.range(0, tokenCount()).forEach(i -> limited.putLong(Math.min(id(i), vocabSize - 1)));
+        return new MicroBatch(limited.flip(), targets, batch, length, layout, groupSize);
+    }
+
+    /** Counts the targets other than {@code ignoreIndex}. */
+    public long countTargets(int ignoreIndex) {
+        return IntStream.range(0, tokenCount())
+                .filter(i -> target(i) != ignoreIndex)
+                .count();
+    }
+
+    /** Like {@link #countTargets}, but throws if an id or target is outside the vocabulary. */
     long validateAndCountTargets(int vocabSize, int ignoreIndex) {
-        long count = 0;
         for (int i = 0; i < tokenCount(); i++) {
-            long target = target(i);
             check("token id", id(i), i, vocabSize);
-            if (target != ignoreIndex) {
-                check("target", target, i, vocabSize);
-                count++;
+            if (target(i) != ignoreIndex) {
+                check("target", target(i), i, vocabSize);
             }
         }
-        return count;
+        return countTargets(ignoreIndex);
     }
 
     private void check(String label, long id, int position, int vocabSize) {

@@ -230,6 +230,17 @@ final class Network implements AutoCloseable {
                 .close();
     }
 
+    /** Runs the layers without saving activations, and returns the inputs of the head, which {@code scope} owns. */
+    Head.Pass headPass(
+            PreparedBatch prepared,
+            DeviceVectors weights,
+            CausalLmLoss loss,
+            TensorScope scope,
+            Cancellation cancellation) {
+        DeviceTensor h = hiddenStates(prepared.batch(), prepared.positionInfo(), weights, scope, cancellation);
+        return new Head.Pass(weights, h, targets(prepared.batch(), scope), loss, cancellation);
+    }
+
     /** Returns the last layer's hidden states, without saving activations for backward. */
     DeviceTensor hiddenStates(MicroBatch batch, DeviceVectors weights, TensorScope scope, Cancellation cancellation) {
         return hiddenStates(batch, positionInfo(batch, scope), weights, scope, cancellation);

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.objective.CausalLmLoss;
@@ -178,6 +179,39 @@ public final class SteelDecoder implements AutoCloseable {
         }
     }
 
+    /**
+     * Runs this model as the teacher of a micro-batch. The caller gives the result to one pass of the student, and then
+     * closes it.
+     */
+    public Divergence teach(
+            MicroBatch batch, int ignoreIndex, DeviceVectors weights, DistillSpec spec, BooleanSupplier cancelled) {
+        return new Divergence(network, weights, batch, ignoreIndex, spec, new Cancellation(cancelled));
+    }
+
+    /** Computes the summed distillation loss and its gradient, for the micro-batch that the teacher has read. */
+    public Divergence.Sums forwardBackward(
+            Divergence divergence,
+            DeviceVectors weights,
+            GradientTarget target,
+            int recomputeLayers,
+            SectionListener listener,
+            BooleanSupplier cancelled) {
+        Cancellation cancellation = new Cancellation(cancelled);
+        try (TrainingPass pass = new TrainingPass(network, weights, target, recomputeLayers, cancellation)) {
+            return pass.run(divergence, listener);
+        }
+    }
+
+    /** Computes the summed distillation loss without gradients. */
+    public Divergence.Sums compare(Divergence divergence, DeviceVectors weights, BooleanSupplier cancelled) {
+        try (TensorScope scope = new TensorScope()) {
+            Network.PreparedBatch prepared = divergence.prepare(network, scope);
+            Head.Pass pass = network.headPass(prepared, weights, divergence.loss(), scope, new Cancellation(cancelled));
+            network.head.forward(pass, prepared.targetTokens(), divergence.chunkLoss(0, scope));
+            return divergence.sums();
+        }
+    }
+
     /** Computes the loss and gradient of one micro-batch for a {@link TokenObjective}. */
     public MicroBatchLoss forwardBackward(
             MicroBatch batch,
@@ -234,12 +268,8 @@ public final class SteelDecoder implements AutoCloseable {
         try (TensorScope scope = new TensorScope()) {
             Network.PreparedBatch prepared =
                     network.prepareForLoss(batch, loss, targets, network.spec.hasLora(), scope);
-            DeviceTensor h =
-                    network.hiddenStates(prepared.batch(), prepared.positionInfo(), weights, scope, cancellation);
-            Head.Pass pass = new Head.Pass(weights, h, network.targets(prepared.batch(), scope), loss, cancellation);
-            double sum = prepared.targetTokens() == null
-                    ? network.head.lossSum(pass)
-                    : network.head.lossSumOnTargets(pass, prepared.targetTokens());
+            Head.Pass pass = network.headPass(prepared, weights, loss, scope, cancellation);
+            double sum = network.head.lossSum(pass, prepared.targetTokens());
             return new MicroBatchLoss(loss.value(sum, targets), sum, targets);
         }
     }

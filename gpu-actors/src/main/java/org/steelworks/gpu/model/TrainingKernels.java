@@ -3,6 +3,7 @@ package org.steelworks.gpu.model;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
@@ -80,6 +81,19 @@ public final class TrainingKernels {
             if (kernels.contains("layer_cached")) {
                 kernels.add("lora_cached");
             }
+        }
+        return kernels;
+    }
+
+    /** Returns the kernels that a teacher adds: its forward pass, the loss, and those with which the student samples. */
+    static List<String> ofDistillation(ModelSpec student, DistillSpec distill, int positions) {
+        List<String> kernels = new ArrayList<>(EvaluationKernels.of(distill.teacher()));
+        kernels.addAll(List.of("apart_forward", "head_distill", "take_rows", "take_rows_backward"));
+        if (distill.teacher().needsGeneralBlock(positions)) {
+            kernels.addAll(EvaluationKernels.BLOCK_KERNELS);
+        }
+        if (distill.samplesAnswers() && student.hasLora()) {
+            kernels.add("lora_cached");
         }
         return kernels;
     }

@@ -37,12 +37,12 @@ final class TrainingPass implements AutoCloseable {
     }
 
     /** Runs the head's forward and backward pass on the last layer's output. */
-    private interface HeadStep {
-        HeadResult apply(DeviceTensor h, DeviceTensor targets);
+    private interface HeadStep<L> {
+        HeadResult<L> apply(DeviceTensor h, DeviceTensor targets);
     }
 
     /** Loss of a pass, and the gradient of the head's input. */
-    private record HeadResult(MicroBatchLoss loss, DeviceTensor gradient) {}
+    private record HeadResult<L>(L loss, DeviceTensor gradient) {}
 
     MicroBatchLoss run(MicroBatch batch, CausalLmLoss loss, SectionListener listener) {
         long targets = batch.validateAndCountTargets(network.spec.vocabSize(), loss.ignoreIndex());
@@ -51,17 +51,30 @@ final class TrainingPass implements AutoCloseable {
         return run(prepared.batch(), prepared.positionInfo(), listener, (h, targetIds) -> {
             Head.Pass pass = new Head.Pass(weights, h, targetIds, loss, cancellation);
             double tokenGradientScale = loss.tokenGradientScale(targets, gradientTarget.scale());
-            Head.Result result = prepared.targetTokens() != null
-                    ? network.head.forwardBackwardOnTargets(
-                            pass,
-                            prepared.targetTokens(),
-                            tokenGradientScale,
-                            gradientTarget.gradBuffers(),
-                            gradientTarget.accumulate())
-                    : network.head.forwardBackward(
-                            pass, tokenGradientScale, gradientTarget.gradBuffers(), gradientTarget.accumulate());
+            Head.Result result = network.head.forwardBackward(
+                    pass,
+                    prepared.targetTokens(),
+                    tokenGradientScale,
+                    gradientTarget.gradBuffers(),
+                    gradientTarget.accumulate());
             double value = loss.value(result.lossSum(), targets);
-            return new HeadResult(new MicroBatchLoss(value, result.lossSum(), targets), result.gradient());
+            return new HeadResult<>(new MicroBatchLoss(value, result.lossSum(), targets), result.gradient());
+        });
+    }
+
+    /** Runs the pass with the summed loss of distillation. */
+    Divergence.Sums run(Divergence divergence, SectionListener listener) {
+        Network.PreparedBatch prepared = divergence.prepare(network, scope);
+        return run(prepared.batch(), prepared.positionInfo(), listener, (h, targetIds) -> {
+            try (TensorScope head = new TensorScope()) {
+                DeviceTensor gradient = network.head.backward(
+                        new Head.Pass(weights, h, targetIds, divergence.loss(), cancellation),
+                        prepared.targetTokens(),
+                        divergence.chunkLoss(gradientTarget.scale(), head),
+                        gradientTarget.gradBuffers(),
+                        gradientTarget.accumulate());
+                return new HeadResult<>(divergence.sums(), gradient);
+            }
         });
     }
 
@@ -87,7 +100,7 @@ final class TrainingPass implements AutoCloseable {
                             gradientTarget.gradBuffers(),
                             gradientTarget.accumulate());
             TokenObjective.LossGradients objectiveResult = result.loss();
-            return new HeadResult(
+            return new HeadResult<>(
                     new MicroBatchLoss(
                             objectiveResult.loss(),
                             objectiveResult.loss(),
@@ -97,12 +110,11 @@ final class TrainingPass implements AutoCloseable {
         });
     }
 
-    private MicroBatchLoss run(
-            MicroBatch batch, Layer.Positions positions, SectionListener listener, HeadStep headStep) {
+    private <L> L run(MicroBatch batch, Layer.Positions positions, SectionListener listener, HeadStep<L> headStep) {
         DeviceTensor ids = network.ids(batch, scope);
         DeviceTensor h = forward(ids, positions, listener);
         loadSection(network.spec.layers() + 1, listener);
-        HeadResult headResult = headStep.apply(h, network.targets(batch, scope));
+        HeadResult<L> headResult = headStep.apply(h, network.targets(batch, scope));
         DeviceTensor gradient = scope.own(headResult.gradient());
         h.close();
         listener.onGradient(network.spec.layers() + 1);

@@ -37,6 +37,10 @@ public final class ObjectiveMetrics {
         if (kind.imitatesAnswers()) {
             metrics.put("learnt_tokens", sums.get(0));
         }
+        // Without a teacher, these kinds have at most one sum.
+        if (kind.hasCrossEntropyLoss() && sums.size() == DistillMetric.values().length) {
+            addDistillation(metrics, sums);
+        }
         if (kind.hasPairs()) {
             double pairs = sums.get(DpoLoss.Metric.PAIRS.ordinal());
             double chosen = sums.get(DpoLoss.Metric.REWARD_CHOSEN.ordinal()) / pairs;
@@ -65,5 +69,17 @@ public final class ObjectiveMetrics {
             metrics.put("equal_groups", sums.get(GrpoLoss.Metric.EQUAL_GROUPS.ordinal()) / prompts);
         }
         return metrics;
+    }
+
+    private static void addDistillation(Map<String, Double> metrics, List<Double> sums) {
+        double divisor = sums.get(DistillMetric.DIVISOR.ordinal());
+        metrics.put("cross_entropy", sums.get(DistillMetric.CROSS_ENTROPY.ordinal()) / divisor);
+        metrics.put("divergence", sums.get(DistillMetric.DIVERGENCE.ordinal()) / divisor);
+        double answers = sums.get(DistillMetric.SAMPLED_ANSWERS.ordinal());
+        if (answers > 0) {
+            metrics.put("sampled_answers", answers);
+            metrics.put("completion_tokens", sums.get(DistillMetric.SAMPLED_TOKENS.ordinal()) / answers);
+            metrics.put("cut_off", sums.get(DistillMetric.CUT_OFF.ordinal()) / answers);
+        }
     }
 }

@@ -5,7 +5,7 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
- * Chooses how many GRPO groups are generated in one rollout batch. This affects the results, so it must not depend on
+ * Chooses how many groups of completions are generated in one rollout batch. This affects the results, so it must not depend on
  * the machine's memory.
  */
 public final class RolloutRule {
@@ -21,11 +21,15 @@ public final class RolloutRule {
 
     /** @param prompts the number of prompts in a micro-batch */
     public static int groupsPerBatch(ModelSpec model, TrainSpec train, ObjectiveSpec.Grpo grpo, int prompts) {
-        int positions = grpo.promptTokens() + grpo.newTokens();
+        return groupsPerBatch(model, train, grpo.completions(), grpo.promptTokens() + grpo.newTokens(), prompts);
+    }
+
+    /** @param positions the maximum length of a prompt with one of its completions */
+    public static int groupsPerBatch(ModelSpec model, TrainSpec train, int completions, int positions, int prompts) {
         long hostCacheBytes = train.device() == TrainSpec.Device.CUDA
                 ? 0
                 : plan(model, train, positions).cacheBytes(positions);
-        long bytesPerGroup = grpo.completions() * (hostCacheBytes + logitBytes(model));
+        long bytesPerGroup = completions * (hostCacheBytes + logitBytes(model));
         return (int) Math.max(1, Math.min(prompts, BATCH_BYTES / bytesPerGroup));
     }
 

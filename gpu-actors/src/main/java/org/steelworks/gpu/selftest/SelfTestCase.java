@@ -98,6 +98,13 @@ public record SelfTestCase(
                 EnumSet.of(Pass.WEIGHTED, Pass.GROUPS));
     }
 
+    /** Returns the same case with one more pass. */
+    public SelfTestCase with(Pass pass) {
+        Set<Pass> all = EnumSet.copyOf(passes);
+        all.add(pass);
+        return new SelfTestCase(name, table, precision, all, arithmetic);
+    }
+
     /** Adapts a case from {@link #ofRun} to the run's arithmetic version. */
     public SelfTestCase withArithmetic(Arithmetic runArithmetic) {
         Set<Pass> all = EnumSet.copyOf(passes);

@@ -4,7 +4,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.steelworks.core.example.PairSample;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.gpu.model.DeviceVectors;
@@ -74,10 +73,7 @@ record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> ref
      */
     private List<int[]> passes(int[] samples) {
         int passCount = mustMatchReferenceShape() ? pairCount(samples) : 1;
-        int length = samples.length / passCount;
-        return IntStream.range(0, passCount)
-                .mapToObj(i -> Arrays.copyOfRange(samples, i * length, (i + 1) * length))
-                .toList();
+        return LeafWork.split(samples, samples.length / passCount);
     }
 
     private int pairCount(int[] samples) {

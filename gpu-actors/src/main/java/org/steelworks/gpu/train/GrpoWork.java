@@ -59,12 +59,9 @@ record GrpoWork(
             GradientTarget target,
             SectionListener sectionListener,
             BooleanSupplier cancelFlag) {
-        BooleanSupplier cancelled = withProgress(cancelFlag);
-        for (int section = 0; section < setup.model().layers() + 2; section++) {
-            sectionListener.beforeForward(section);
-            weights.load(section);
-        }
-        List<int[]> prompts = splitSamples(samples);
+        BooleanSupplier cancelled = DeviceProgress.countingPolls(cancelFlag);
+        rollouts.awaitWeights(weights, sectionListener);
+        List<int[]> prompts = LeafWork.split(samples, setup.sampleLength());
         List<List<Answer>> answers = generate(prompts, i -> samplings(sampleIndices[i]), weights, cancelled);
         return trainOn(sampleIndices, prompts, answers, weights, target, sectionListener, cancelled);
     }
@@ -110,14 +107,6 @@ record GrpoWork(
                 new AtomicLong()));
     }
 
-    /** Wraps a cancel flag so that each poll also counts as device progress. */
-    private BooleanSupplier withProgress(BooleanSupplier cancelled) {
-        return () -> {
-            DeviceProgress.advance();
-            return cancelled.getAsBoolean();
-        };
-    }
-
     /**
      * Returns the mean reward of the greedy answers to some prompts.
      *
@@ -125,8 +114,8 @@ record GrpoWork(
      * @param weights weights that are already loaded
      */
     double reward(int[] samples, DeviceVectors weights, BooleanSupplier cancelFlag) {
-        BooleanSupplier cancelled = withProgress(cancelFlag);
-        List<int[]> prompts = splitSamples(samples);
+        BooleanSupplier cancelled = DeviceProgress.countingPolls(cancelFlag);
+        List<int[]> prompts = LeafWork.split(samples, setup.sampleLength());
         List<List<Answer>> answers = generate(prompts, i -> List.of(Sampling.GREEDY), weights, cancelled);
         double sum = 0;
         for (int i = 0; i < prompts.size(); i++) {
@@ -138,20 +127,16 @@ record GrpoWork(
         return sum / prompts.size();
     }
 
-    private List<int[]> splitSamples(int[] samples) {
-        int length = setup.sampleLength();
-        return IntStream.range(0, samples.length / length)
-                .mapToObj(i -> Arrays.copyOfRange(samples, i * length, (i + 1) * length))
-                .toList();
-    }
-
     private List<List<Answer>> generate(
             List<int[]> samples,
             IntFunction<List<Sampling>> samplings,
             DeviceVectors weights,
             BooleanSupplier cancelled) {
         List<Rollouts.Group> groups = IntStream.range(0, samples.size())
-                .mapToObj(i -> new Rollouts.Group(PromptSample.prompt(samples.get(i)), samplings.apply(i)))
+                .mapToObj(i -> new Rollouts.Group(
+                        PromptSample.prompt(samples.get(i)),
+                        samplings.apply(i),
+                        setup.objective().grpo().newTokens()))
                 .toList();
         return rollouts.generate(groups, weights, judge.stopTokens(), cancelled);
     }
@@ -259,16 +244,9 @@ record GrpoWork(
         ObjectiveSpec.Grpo settings = setup.objective().grpo();
         List<Sampling> samplings = new ArrayList<>();
         for (int g = 0; g < settings.completions(); g++) {
-            samplings.add(new Sampling(settings.temperature(), 0, settings.topP(), 1, seed(sampleIndex, g)));
+            samplings.add(new Sampling(settings.temperature(), 0, settings.topP(), 1, rollouts.seed(sampleIndex, g)));
         }
         return samplings;
-    }
-
-    /** Derives a distinct sampling seed for each answer of each sample. */
-    private long seed(long sampleIndex, int answer) {
-        long mixed = setup.train().seed() * 0x9e3779b97f4a7c15L + sampleIndex;
-        mixed = (mixed ^ mixed >>> 31) * 0xbf58476d1ce4e5b9L + answer;
-        return (mixed ^ mixed >>> 29) * 0x94d049bb133111ebL;
     }
 
     private static MicroBatch rows(int[] prompt, List<Answer> completions) {

@@ -1,7 +1,10 @@
 package org.steelworks.gpu.train;
 
+import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.GradientTarget;
 import org.steelworks.gpu.model.MicroBatchLoss;
@@ -31,5 +34,12 @@ interface LeafWork {
     /** Returns the work that audits compare instead of this one, if this one's results do not suit a comparison. */
     default Optional<LeafWork> auditSubstitute() {
         return Optional.empty();
+    }
+
+    /** Splits concatenated samples. */
+    static List<int[]> split(int[] samples, int length) {
+        return IntStream.range(0, samples.length / length)
+                .mapToObj(i -> Arrays.copyOfRange(samples, i * length, (i + 1) * length))
+                .toList();
     }
 }

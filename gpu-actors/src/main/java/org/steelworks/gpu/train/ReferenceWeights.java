@@ -24,7 +24,7 @@ import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 
 /**
- * The frozen compute weights of a run's initial model, used as the reference of DPO and GRPO and as the base of LoRA.
+ * The frozen compute weights of a model: the reference of DPO and GRPO, the base of LoRA, or a teacher.
  * The workers of a machine share one copy if shared memory suffices. A GPU worker keeps no host copy. Device thread
  * only.
  */

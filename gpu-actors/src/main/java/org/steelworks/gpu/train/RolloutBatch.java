@@ -18,14 +18,13 @@ import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**
- * Generates the completions of several GRPO groups in one batch. Each prompt is prefilled once, and finished sequences
+ * Generates the completions of several groups in one batch. Each prompt is prefilled once, and finished sequences
  * leave the batch. Floating-point results therefore depend on the batch's composition. They are still deterministic,
  * because the whole batch belongs to one leaf. Device thread only.
  */
 final class RolloutBatch implements AutoCloseable {
     private final SteelDecoder decoder;
     private final DeviceVectors weights;
-    private final int maxNewTokens;
     private final Set<Integer> stopIds;
     private final BooleanSupplier cancelled;
     private final int vocabSize;
@@ -39,7 +38,7 @@ final class RolloutBatch implements AutoCloseable {
         private final KvCache cache;
         private int length;
 
-        Row(int[] prompt, Sampling sampling) {
+        Row(int[] prompt, Sampling sampling, int maxNewTokens) {
             this.promptLength = prompt.length;
             this.sampling = sampling;
             int tokenLimit = BatchGenerator.newTokenLimit(decoder.table().spec(), prompt.length, maxNewTokens);
@@ -69,15 +68,9 @@ final class RolloutBatch implements AutoCloseable {
         }
     }
 
-    RolloutBatch(
-            SteelDecoder decoder,
-            DeviceVectors weights,
-            int maxNewTokens,
-            Set<Integer> stopIds,
-            BooleanSupplier cancelled) {
+    RolloutBatch(SteelDecoder decoder, DeviceVectors weights, Set<Integer> stopIds, BooleanSupplier cancelled) {
         this.decoder = decoder;
         this.weights = weights;
-        this.maxNewTokens = maxNewTokens;
         this.stopIds = stopIds;
         this.cancelled = cancelled;
         this.vocabSize = decoder.table().spec().vocabSize();
@@ -89,7 +82,7 @@ final class RolloutBatch implements AutoCloseable {
         ByteBuffer logits = AlignedBuffers.allocate(DType.F32, rows * vocabSize);
         decoder.reserveCaches(groups.stream()
                 .mapToLong(group -> (long) group.samplings().size()
-                        * BatchGenerator.capacity(decoder.table().spec(), group.prompt().length, maxNewTokens))
+                        * BatchGenerator.capacity(decoder.table().spec(), group.prompt().length, group.maxNewTokens()))
                 .sum());
         List<List<Row>> groupRows =
                 groups.stream().map(group -> prefill(group, logits)).toList();
@@ -114,7 +107,7 @@ final class RolloutBatch implements AutoCloseable {
      */
     private List<Row> prefill(Rollouts.Group group, ByteBuffer logits) {
         int first = active.size();
-        group.samplings().forEach(sampling -> active.add(new Row(group.prompt(), sampling)));
+        group.samplings().forEach(sampling -> active.add(new Row(group.prompt(), sampling, group.maxNewTokens())));
         List<Row> rows = List.copyOf(active.subList(first, active.size()));
         KvCache promptCache = rows.get(0).cache;
         try (DeviceTensor hiddenStates = decoder.prefill(group.prompt(), weights, promptCache, cancelled)) {

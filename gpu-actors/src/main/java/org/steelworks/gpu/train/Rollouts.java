@@ -13,7 +13,6 @@ import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.model.LoraAdapter;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.RewardFunction.Answer;
-import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Decoder;
@@ -23,6 +22,7 @@ import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.gpu.generate.TorchDecoder;
 import org.steelworks.gpu.generate.VectorDecoder;
 import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.SectionListener;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.plan.RolloutRule;
 import org.steelworks.gpu.tensor.FlatVectors;
@@ -32,13 +32,13 @@ import org.steelworks.gpu.vector.PackedWeights;
 import org.steelworks.gpu.vector.VectorModel;
 
 /**
- * Generates GRPO rollouts for a micro-batch's prompts. The run's arithmetic version determines how they are batched.
+ * Generates the answers to a micro-batch's prompts. The run's arithmetic version determines how they are batched.
  * Device thread only.
  */
 final class Rollouts implements AutoCloseable {
 
-    /** A prompt and the sampling parameters of each of its completions. */
-    record Group(int[] prompt, List<Sampling> samplings) {}
+    /** A prompt, the sampling parameters of each of its completions, and their maximum length. */
+    record Group(int[] prompt, List<Sampling> samplings, int maxNewTokens) {}
 
     private final SteelDecoder decoder;
     private final RunSetup setup;
@@ -56,6 +56,21 @@ final class Rollouts implements AutoCloseable {
         this.threads = threads;
     }
 
+    /** Derives a distinct sampling seed for each answer of each sample. */
+    long seed(long sampleIndex, int answer) {
+        long mixed = setup.train().seed() * 0x9e3779b97f4a7c15L + sampleIndex;
+        mixed = (mixed ^ mixed >>> 31) * 0xbf58476d1ce4e5b9L + answer;
+        return (mixed ^ mixed >>> 29) * 0x94d049bb133111ebL;
+    }
+
+    /** Waits for the weights of all sections and loads them, because generation reads them all for each token. */
+    void awaitWeights(DeviceVectors weights, SectionListener listener) {
+        for (int section = 0; section < setup.model().layers() + 2; section++) {
+            listener.beforeForward(section);
+            weights.load(section);
+        }
+    }
+
     /**
      * Generates and returns the completions of each group.
      *
@@ -71,8 +86,7 @@ final class Rollouts implements AutoCloseable {
                             .get(0))
                     .toList();
         }
-        ObjectiveSpec.Grpo settings = setup.objective().grpo();
-        int groupsPerBatch = RolloutRule.groupsPerBatch(setup.model(), setup.train(), settings, groups.size());
+        int groupsPerBatch = groupsPerBatch(groups.size());
         List<List<Answer>> answers = new ArrayList<>();
         for (int first = 0; first < groups.size(); first += groupsPerBatch) {
             List<Group> batchGroups = groups.subList(first, Math.min(groups.size(), first + groupsPerBatch));
@@ -80,11 +94,18 @@ final class Rollouts implements AutoCloseable {
                 answers.addAll(generateBatch(new VectorDecoder(model(weights), 0), batchGroups, stopIds, cancelled));
                 continue;
             }
-            try (RolloutBatch batch = new RolloutBatch(decoder, weights, settings.newTokens(), stopIds, cancelled)) {
+            try (RolloutBatch batch = new RolloutBatch(decoder, weights, stopIds, cancelled)) {
                 answers.addAll(batch.generate(batchGroups));
             }
         }
         return answers;
+    }
+
+    private int groupsPerBatch(int groups) {
+        return setup.traits().kind().hasRewards()
+                ? RolloutRule.groupsPerBatch(
+                        setup.model(), setup.train(), setup.objective().grpo(), groups)
+                : RolloutRule.groupsPerBatch(setup.model(), setup.train(), 1, setup.sequenceLength(), groups);
     }
 
     /**
@@ -127,7 +148,6 @@ final class Rollouts implements AutoCloseable {
 
     private List<List<Answer>> generateBatch(
             Decoder<?> batchDecoder, List<Group> groups, Set<Integer> stopIds, BooleanSupplier cancelled) {
-        int maxNewTokens = setup.objective().grpo().newTokens();
         int rows = groups.stream().mapToInt(group -> group.samplings.size()).sum();
         List<List<AnswerCollector>> collectors = new ArrayList<>();
         try (BatchGenerator<?> generator = new BatchGenerator<>(batchDecoder, rows)) {
@@ -138,7 +158,7 @@ final class Rollouts implements AutoCloseable {
                 for (int i = 0; i < groupCollectors.size(); i++) {
                     generator.add(
                             group.prompt,
-                            new Generator.Request(maxNewTokens, group.samplings.get(i), stopIds),
+                            new Generator.Request(group.maxNewTokens, group.samplings.get(i), stopIds),
                             groupCollectors.get(i),
                             cancelled);
                 }

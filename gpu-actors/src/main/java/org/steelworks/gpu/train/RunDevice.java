@@ -30,6 +30,7 @@ import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.RewardFunction;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.step.AuditTask;
 import org.steelworks.core.step.LeafSums;
@@ -105,6 +106,13 @@ public final class RunDevice implements AutoCloseable {
     /** Null unless the objective is GRPO. */
     private GrpoWork grpo;
 
+    /** Null unless the run has a teacher, like the next two. */
+    private DistillWork distill;
+
+    private SteelDecoder teacher;
+    private ReferenceWeights teacherWeights;
+
+    private final Rollouts rollouts;
     private final RewardFunction rewardFunction;
     private volatile AnswerListener listener = AnswerListener.NONE;
 
@@ -162,7 +170,7 @@ public final class RunDevice implements AutoCloseable {
      * @param host the CPU kernels, for the optimizer and gradient conversion
      * @param compute the kernels for forward and backward passes, which may be {@code host}
      * @param gradients allocates the gradients sent to peers and the memory shared by a machine's workers
-     * @param rewardFunction the reward function, which is closed with this object, or null if the run has no rollouts
+     * @param rewardFunction the reward function, which is closed with this object, or null if the run has no rewards
      */
     public RunDevice(
             KernelLibrary host,
@@ -201,8 +209,10 @@ public final class RunDevice implements AutoCloseable {
         this.rewardFunction = rewardFunction;
         this.reference =
                 setup.needsInitialWeights() ? new ReferenceWeights(compute, decoder, precision, gradients) : null;
+        this.rollouts = new Rollouts(decoder, setup, compute.threads());
         this.initialFreeBytes = ownShareOfMemory(compute);
-        this.leaves = new LeafComputation(createGradientPool(setup), weights, roots, setup, createLeafWork(setup));
+        this.leaves =
+                new LeafComputation(createGradientPool(setup), weights, roots, setup, createLeafWork(setup, gradients));
         this.reducer = new BucketReducer(new LeafTree(train.leaves()), roots, reduced, host.threads());
         this.updater = new BucketUpdater(host, compute, setup, memory, pins);
         this.source = source;
@@ -259,7 +269,10 @@ public final class RunDevice implements AutoCloseable {
                         .sumsOnHost());
     }
 
-    private LeafWork createLeafWork(RunSetup setup) {
+    private LeafWork createLeafWork(RunSetup setup, BufferSource sharedMemory) {
+        if (setup.train().distill().isPresent()) {
+            return distillWork(setup, setup.train().distill().get().teacher(), sharedMemory);
+        }
         Supplier<LeafWork> nextToken = () -> new TokenWork(decoder, setup, CausalLmLoss.of(setup.train()));
         if (setup.objective() == null) {
             return nextToken.get();
@@ -273,13 +286,20 @@ public final class RunDevice implements AutoCloseable {
                         grpo -> grpoWork(setup, referenceWeights));
     }
 
+    private LeafWork distillWork(RunSetup setup, ModelSpec model, BufferSource sharedMemory) {
+        this.teacher = new SteelDecoder(
+                compute, ParameterTable.of(model), precision, setup.arithmetic(), setup.sequenceLength());
+        this.teacherWeights = new ReferenceWeights(compute, teacher, precision, sharedMemory);
+        this.distill = new DistillWork(decoder, setup, teacher, teacherWeights::weights, rollouts);
+        return distill;
+    }
+
     private LeafWork dpoWork(RunSetup setup, Supplier<DeviceVectors> referenceWeights) {
         this.dpo = new DpoWork(decoder, setup, referenceWeights);
         return dpo;
     }
 
     private LeafWork grpoWork(RunSetup setup, Supplier<DeviceVectors> referenceWeights) {
-        Rollouts rollouts = new Rollouts(decoder, setup, compute.threads());
         this.grpo = new GrpoWork(
                 decoder,
                 setup,
@@ -387,6 +407,7 @@ public final class RunDevice implements AutoCloseable {
     /**
      * Evaluates the current weights on one validation micro-batch. For pretraining and SFT, returns the mean
      * cross-entropy without z-loss or label smoothing. For DPO, returns the training loss, and for GRPO the mean reward.
+     * For bare prompts, returns the divergence from the teacher on greedy answers.
      *
      * @param index the batch's index in the validation
      * @param samples the concatenated samples
@@ -399,6 +420,9 @@ public final class RunDevice implements AutoCloseable {
         }
         if (grpo != null) {
             return new ValidationLosses.Batch(grpo.reward(samples, weights, cancelled), 1);
+        }
+        if (distill != null && distill.hasOnlyPrompts(samples)) {
+            return new ValidationLosses.Batch(distill.greedyDivergence(samples, weights, cancelled), 1);
         }
         MicroBatch batch =
                 hasLossMask ? MicroBatch.ofExamples(samples, validationSequences) : validationBlocks(index, samples);
@@ -448,7 +472,7 @@ public final class RunDevice implements AutoCloseable {
     }
 
     /**
-     * Loads the reference weights on first use. They are not loaded with the initial state, because a joining worker
+     * Loads the reference's and the teacher's weights on first use. They are not loaded with the initial state, because a joining worker
      * receives its state from peers.
      */
     private void loadReference() {
@@ -460,6 +484,13 @@ public final class RunDevice implements AutoCloseable {
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException("the run's initial model cannot be read: " + e.getMessage(), e);
+            }
+        }
+        if (teacher != null && teacherWeights.weights() == null) {
+            try {
+                teacherWeights.load(source.teacherSource());
+            } catch (IOException e) {
+                throw new UncheckedIOException("the run's teacher cannot be read: " + e.getMessage(), e);
             }
         }
     }
@@ -548,9 +579,11 @@ public final class RunDevice implements AutoCloseable {
         if (reference != null) {
             reference.close();
         }
-        if (grpo != null) {
-            grpo.rollouts().close();
+        if (teacher != null) {
+            teacherWeights.close();
+            teacher.close();
         }
+        rollouts.close();
         if (rewardFunction != null) {
             rewardFunction.close();
         }

@@ -4,10 +4,13 @@ import java.util.Map;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.spec.DistillSpec;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.FingerprintItems;
 import org.steelworks.gpu.selftest.RealMicroBatch;
+import org.steelworks.gpu.selftest.SelfTest;
 import org.steelworks.gpu.selftest.SelfTestCase;
 import org.steelworks.gpu.selftest.TestedKernels;
 
@@ -30,13 +33,30 @@ public record RunKernels(KernelLibrary library, Fingerprint fingerprint, Reason 
         if (setup.train().device() != TrainSpec.Device.CUDA) {
             return of(host, setup);
         }
-        SelfTestCase test = SelfTestCase.ofRun(
-                        setup.model(), setup.train().precision(), setup.objective(), setup.sequenceLength())
-                .withArithmetic(setup.arithmetic());
+        SelfTestCase test = selfTest(setup, setup.model());
+        if (setup.train().distill().filter(DistillSpec::samplesAnswers).isPresent()) {
+            test = test.with(SelfTestCase.Pass.GENERATION);
+        }
         TestedKernels tested = TestedKernels.open(host, setup.kernels(), test, RealMicroBatch.of(setup));
         Map<String, String> items = items(tested.library(), setup);
         items.put("cuda.self_test", tested.digest().hex());
+        try {
+            setup.train()
+                    .distill()
+                    .ifPresent(distill -> items.put(
+                            "cuda.teacher_self_test",
+                            SelfTest.requirePass(host, tested.library(), selfTest(setup, distill.teacher()))
+                                    .hex()));
+        } catch (RuntimeException e) {
+            tested.library().close();
+            throw e;
+        }
         return new RunKernels(tested.library(), new Fingerprint(items), tested.fallback(), true);
+    }
+
+    private static SelfTestCase selfTest(RunSetup setup, ModelSpec model) {
+        return SelfTestCase.ofRun(model, setup.train().precision(), setup.objective(), setup.sequenceLength())
+                .withArithmetic(setup.arithmetic());
     }
 
     /** Takes kernels that the caller has opened, without a self-test. */

@@ -20,11 +20,8 @@ record TokenWork(SteelDecoder decoder, RunSetup setup, CausalLmLoss loss) implem
             GradientTarget target,
             SectionListener listener,
             BooleanSupplier cancelled) {
-        int batch = sampleIndices.length;
         boolean isSft = setup.traits().kind().isFineTuning();
-        MicroBatch rows = isSft
-                ? MicroBatch.ofExamples(samples, batch)
-                : MicroBatch.ofBlocks(samples, batch, setup.sequenceLength());
+        MicroBatch rows = rows(setup, samples, sampleIndices.length);
         // Older LoRA runs drop the padding here. In newer runs, the decoder lays out the examples.
         if (isSft
                 && !setup.arithmetic().sharesExamplePrefixes()
@@ -40,5 +37,11 @@ record TokenWork(SteelDecoder decoder, RunSetup setup, CausalLmLoss loss) implem
         // The last block may hold one token and padding. Older runs treat its mean over no targets as a non-finite
         // loss.
         return result.targetCount() == 0 && setup.model().hasRecordedIds() ? new MicroBatchLoss(0, 0, 0) : result;
+    }
+
+    static MicroBatch rows(RunSetup setup, int[] samples, int count) {
+        return setup.traits().kind().isFineTuning()
+                ? MicroBatch.ofExamples(samples, count)
+                : MicroBatch.ofBlocks(samples, count, setup.sequenceLength());
     }
 }

@@ -12,6 +12,7 @@ import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.model.ModelFamiliesGoldenTest;
 import org.steelworks.gpu.model.SteelDecoderGoldenTest;
 import org.steelworks.gpu.objective.ObjectiveGoldenTest;
+import org.steelworks.gpu.train.DistillGoldenTest;
 import org.steelworks.gpu.train.GrpoGoldenTest;
 import org.steelworks.gpu.train.LoraGoldenTest;
 
@@ -48,6 +49,12 @@ class CudaGoldensSystemTest {
     @CsvSource({"FUSED, FP32", "FUSED, BF16_MIXED", "STOCK, FP32", "STOCK, BF16_MIXED"})
     void grpoOfTrl(TrainSpec.Kernels set, TrainSpec.Precision precision) {
         GrpoGoldenTest.check(OnDevice.gpu(set), precision);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void distillationOfTrl(TrainSpec.Precision precision) {
+        DistillGoldenTest.check(OnDevice.gpu(TrainSpec.Kernels.STOCK), precision);
     }
 
     @ParameterizedTest

@@ -78,7 +78,8 @@ class RolloutsTest {
                         IntStream.range(100, 100 + length).toArray(),
                         IntStream.range(0, 4)
                                 .mapToObj(i -> new Sampling(1, 0, 1, 1, 10L * length + i))
-                                .toList()))
+                                .toList(),
+                        grpo.newTokens()))
                 .toList();
         ParameterTable table = ParameterTable.of(setup.model());
         try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32, arithmetic);

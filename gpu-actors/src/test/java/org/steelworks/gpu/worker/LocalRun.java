@@ -505,7 +505,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
         @Override
         public StateSource source(RunSetup runSetup) {
-            if (runSetup.model().hasLora()) {
+            if (runSetup.model().hasLora() || runSetup.train().distill().isPresent()) {
                 return InMemoryWeights.of(runSetup);
             }
             ParameterTable table = ParameterTable.of(runSetup.model());

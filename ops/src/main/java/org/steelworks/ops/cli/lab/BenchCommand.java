@@ -457,15 +457,15 @@ public final class BenchCommand implements Runnable {
             return runner.measure(
                     transformers,
                     new ModelTuningBench(
-                                    steel,
-                                    pretrained,
-                                    rank,
-                                    length,
-                                    threads,
-                                    steps,
-                                    transformers,
-                                    runner.pairs(1),
-                                    runner::progress)::run);
+                            steel,
+                            pretrained,
+                            rank,
+                            length,
+                            threads,
+                            steps,
+                            transformers,
+                            runner.pairs(1),
+                            runner::progress)::run);
         }
         TorchBaseline baseline = runner.modelBaseline();
         return runner.measure(

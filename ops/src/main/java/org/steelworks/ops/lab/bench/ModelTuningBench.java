@@ -121,7 +121,9 @@ public record ModelTuningBench(
             report.put("lora_rank", loraRank)
                     .put("trained_parameters", plan.path("trained_parameters").asLong());
         }
-        report.put("examples_per_step", batch()).put("micro_batch", microBatch()).put("tokens_per_step", tokens / steps);
+        report.put("examples_per_step", batch())
+                .put("micro_batch", microBatch())
+                .put("tokens_per_step", tokens / steps);
         put(report.putObject("steel"), ours)
                 .put(
                         "all_processes_peak_mib",
@@ -177,8 +179,8 @@ public record ModelTuningBench(
             }
         }
         if (lines.size() != batch() * (steps + 1)) {
-            throw new BenchFailure("the tokenizer of " + model + " needs more than " + CHAT_LENGTH_LIMIT + " tokens for "
-                    + MAX_WORDS + " English words: measure another model");
+            throw new BenchFailure("the tokenizer of " + model + " needs more than " + CHAT_LENGTH_LIMIT
+                    + " tokens for " + MAX_WORDS + " English words: measure another model");
         }
         Files.write(file, lines);
         return tokens;
