@@ -270,12 +270,15 @@ def has_architecture(model_type: str) -> bool:
         return model_type != "lfm3" or mmap.mmap(library.fileno(), 0, prot=mmap.PROT_READ).find(b"lfm3\0") >= 0
 
 
-def export_all(steel: str, folders: list[Path]) -> None:
+def run_java(steel: str, source: str, arguments: list[Path]) -> None:
+    """Runs a Java file of this folder with the classes of steel."""
     environment = {**os.environ, "STEEL_JVM_FLAGS": "-XshowSettings:properties"}
     shown = subprocess.run([steel, "--version"], env=environment, capture_output=True, text=True, check=True).stderr
     entries = re.findall(r"java\.class\.path = (.*(?:\n {8}.*)*)", shown)[0]
     java = ["java", "-XX:TieredStopAtLevel=1", "-cp", ":".join(line.strip() for line in entries.splitlines())]
-    subprocess.run([*java, Path(__file__).with_name("ExportGguf.java"), *folders], check=True)
+    java += [f"--add-opens=java.base/{name}=ALL-UNNAMED" for name in ("jdk.internal.misc", "java.nio", "sun.nio.ch")]
+    offline = {**os.environ, "DJL_OFFLINE": "true", "OPT_OUT_TRACKING": "true"}
+    subprocess.run([*java, Path(__file__).with_name(source), *arguments], env=offline, check=True)
 
 
 def check_random(folder: Path, model: Any) -> None:
@@ -298,7 +301,7 @@ def check_all_random(steel: str, cases: list[str], tokenizers: list[Path], scrat
         folder = scratch / f"tokenizer-{source.name}"
         shutil.copytree(source, folder, ignore=shutil.ignore_patterns("*.safetensors*", "generation_config.json"))
         made[folder] = random_model("granite4", folder)
-    export_all(steel, list(made))
+    run_java(steel, "ExportGguf.java", list(made))
     passed = True
     for folder, model in made.items():
         # llama.cpp aborts its process on some bad files

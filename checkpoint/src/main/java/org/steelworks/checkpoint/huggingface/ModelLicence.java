@@ -106,15 +106,20 @@ public record ModelLicence(String metadata, Map<String, byte[]> files) {
 
     /** The licence of this base model merged with an adapter. The adapter adds its files, but cannot replace the base's terms. */
     public ModelLicence withAdapter(ModelLicence adapter) {
+        return with(adapter, "ADAPTER_");
+    }
+
+    /** Adds the files of another licence. A file whose name is taken by another text gets the prefix. */
+    public ModelLicence with(ModelLicence other, String prefix) {
         Map<String, byte[]> all = new TreeMap<>(files);
-        adapter.files.forEach((name, bytes) -> {
+        other.files.forEach((name, bytes) -> {
             String uniqueName = name;
             while (all.containsKey(uniqueName) && !Arrays.equals(all.get(uniqueName), bytes)) {
-                uniqueName = "ADAPTER_" + uniqueName;
+                uniqueName = prefix + uniqueName;
             }
             all.put(uniqueName, bytes);
         });
-        return new ModelLicence(isEmpty() ? adapter.metadata : metadata, all);
+        return new ModelLicence(isEmpty() ? other.metadata : metadata, all);
     }
 
     public boolean isEmpty() {

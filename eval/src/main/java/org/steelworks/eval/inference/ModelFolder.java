@@ -2,6 +2,7 @@ package org.steelworks.eval.inference;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.hub.HubName;
+import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
@@ -212,6 +214,27 @@ public final class ModelFolder implements Closeable {
                 .limit(3)
                 .map(f -> f.resolve(TOKENIZER))
                 .toList();
+    }
+
+    /**
+     * Returns a model with this one's name and folders, and with other weights. It reads through this model, and
+     * closing it has no effect.
+     */
+    public ModelFolder derive(ModelSpec newSpec, WeightSource weights, String newProvenance) {
+        ModelFolder derived = new ModelFolder(
+                name, newProvenance, tokenizerDigest, newSpec, new Borrowed(weights), tokenizerPaths, notes);
+        derived.huggingFaceDir = huggingFaceDir;
+        return derived;
+    }
+
+    private record Borrowed(WeightSource weights) implements WeightSource, Closeable {
+        @Override
+        public void read(Parameter parameter, long first, ByteBuffer out) throws IOException {
+            weights.read(parameter, first, out);
+        }
+
+        @Override
+        public void close() {}
     }
 
     /** The name shown to users. */

@@ -3,6 +3,7 @@ package org.steelworks.ops.cli.console;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
@@ -65,7 +66,7 @@ public final class HubArguments {
         for (ParseResult command = parsed; command != null; command = command.subcommand()) {
             CommandSpec spec = command.commandSpec();
             try {
-                command.matchedArgs().forEach(argument -> replace(spec, argument));
+                command.matchedArgs().stream().distinct().forEach(argument -> replace(spec, argument));
             } catch (RuntimeException e) {
                 throw new ExecutionException(spec.commandLine(), e.getMessage(), e);
             }
@@ -76,9 +77,13 @@ public final class HubArguments {
     private static void replace(CommandSpec command, ArgSpec argument) {
         for (ITypeConverter<?> converter : argument.converters()) {
             if (converter instanceof Model || converter instanceof Tokenizer) {
-                Path path = argument.getValue();
-                argument.setValue(
-                        resolveToLocal(command, path, converter instanceof Model ? HubPart.MODEL : HubPart.TOKENIZER));
+                HubPart part = converter instanceof Model ? HubPart.MODEL : HubPart.TOKENIZER;
+                if (argument.isMultiValue()) {
+                    List<Path> paths = argument.getValue();
+                    paths.replaceAll(path -> resolveToLocal(command, path, part));
+                } else {
+                    argument.setValue(resolveToLocal(command, argument.getValue(), part));
+                }
             }
         }
     }

@@ -20,6 +20,7 @@ import org.steelworks.ops.cli.console.S3Arguments;
 import org.steelworks.ops.remote.s3.S3Output;
 import org.steelworks.ops.run.export.ExportDetails;
 import org.steelworks.ops.run.export.GgufFiles;
+import org.steelworks.ops.run.export.ModelEdits;
 import org.steelworks.ops.run.export.ModelExporter;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -90,6 +91,9 @@ public final class ExportCommand implements Callable<Integer> {
 
     @Mixin
     private BaseOption base;
+
+    @Mixin
+    private EditOptions editOptions;
 
     @Override
     public Integer call() throws IOException {
@@ -165,11 +169,18 @@ public final class ExportCommand implements Callable<Integer> {
 
     private ModelExporter exporter() {
         Path model = checkpoint.path();
+        ModelEdits edits = editOptions.edits(checkpoint);
+        if (adapter && !edits.equals(ModelEdits.NONE)) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    "--layers, --average-with, --average-last and --add-tokens change the merged model, which an"
+                            + " adapter cannot express: leave out --adapter");
+        }
         if (Invocation.of(spec).streams().terminal()) {
             // Opening verifies a checkpoint's checksums, and reports no progress.
             Invocation.of(spec).note("checking " + model);
         }
-        return new ModelExporter(model, base.folder(), tokenizer, new ExportProgress(spec));
+        return new ModelExporter(model, base.folder(), tokenizer, edits, new ExportProgress(spec));
     }
 
     public static DType dtype(String text) {

@@ -2,6 +2,7 @@ package org.steelworks.ops.cli.model;
 
 import java.nio.file.Path;
 import org.steelworks.ops.cli.console.HubArguments;
+import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -41,5 +42,11 @@ final class ModelArgument {
                             + " --model MODEL");
         }
         return parameter != null ? parameter : option;
+    }
+
+    /** The model as it was typed, before a hub name or {@code RUN@STEP} was replaced by a folder. */
+    Path typed() {
+        ArgSpec argument = option == null ? command.positionalParameters().get(0) : command.findOption("--model");
+        return Path.of(argument.stringValues().get(0));
     }
 }

@@ -16,6 +16,7 @@ import org.steelworks.core.recipe.RecipeProblem;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.run.data.ShardCheck;
+import org.steelworks.ops.run.export.UntrainedTokens;
 import org.steelworks.ops.run.files.SettingsRule;
 import org.steelworks.ops.run.files.SettingsRule.Cpus;
 import org.steelworks.ops.run.files.SettingsRule.Warning;
@@ -103,6 +104,7 @@ public final class RecipeWarnings {
                         SettingsRule.checkNoDecay(
                                 train, ParameterTable.of(run.model().spec())),
                         SettingsRule.checkLearningRate(run),
+                        UntrainedTokens.warning(run),
                         SettingsRule.checkIdleCores(train, cpus))
                 .flatMap(Optional::stream)
                 .forEach(warning -> print(recipe, prefix, warning, err));

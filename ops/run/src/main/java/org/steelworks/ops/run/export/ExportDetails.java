@@ -20,6 +20,7 @@ import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunLicence;
+import org.steelworks.ops.run.trust.ModelTrust;
 import org.steelworks.ops.run.trust.TrustText;
 
 /** Logic shared by all export formats. Blocks on disk I/O. */
@@ -78,6 +79,18 @@ public final class ExportDetails {
             notes.accept(UNKNOWN_LICENCE);
         }
         return found.orElse(ModelLicence.NONE);
+    }
+
+    /**
+     * Returns the state of the opened weights, and warns if they are doubtful.
+     *
+     * @param path the folder that the model was opened from
+     */
+    static Optional<Trust> trust(ModelFolder model, Path path, Consumer<String> notes) throws IOException {
+        Optional<Trust> trust = ModelTrust.of(model.huggingFaceDir().isPresent() ? path : Path.of(model.name()))
+                .map(ModelTrust::trust);
+        trust.flatMap(state -> TrustText.warning(path, state)).ifPresent(notes);
+        return trust;
     }
 
     /**

@@ -14,11 +14,9 @@ import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
-import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.ModelWrapper;
 import org.steelworks.checkpoint.huggingface.TokenizerFiles;
 import org.steelworks.checkpoint.huggingface.WeightSource;
-import org.steelworks.core.device.Trust;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
@@ -26,8 +24,6 @@ import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.remote.hub.RecordedModels;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunTokenizer;
-import org.steelworks.ops.run.trust.ModelTrust;
-import org.steelworks.ops.run.trust.TrustText;
 
 /**
  * Exports a model with its tokenizer, chat settings, licence and model card.
@@ -36,7 +32,12 @@ import org.steelworks.ops.run.trust.TrustText;
  * @param base the base model of an adapter, or null for the one that it names
  * @param tokenizer a tokenizer folder, or null for the run's own
  */
-public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Listener log) {
+public record ModelExporter(Path checkpoint, Path base, Path tokenizer, ModelEdits edits, Listener log) {
+    /** Creates an exporter that leaves the model as it is. */
+    public ModelExporter(Path checkpoint, Path base, Path tokenizer, Listener log) {
+        this(checkpoint, base, tokenizer, ModelEdits.NONE, log);
+    }
+
     /** Receives the messages and the progress of an export, which closes it at its end. */
     public interface Listener extends Consumer<String>, AutoCloseable {
         /** Counts the weights that were read. A folder's weights are read twice, to write and to verify them. */
@@ -55,16 +56,17 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Listener
     public ModelExport.Report toFolder(String title, DType dtype, boolean adapter, List<Path> scores, Path target)
             throws IOException {
         try (log;
-                ModelFolder model = ModelFolder.open(checkpoint, base)) {
-            model.notes().forEach(log);
-            Path tokenizerDir = tokenizer(model);
-            ModelCard card =
-                    ExportDetails.card(title, licence(model), trust(model), model, checkpoint, scoreFolders(scores));
+                ModelFolder model = ModelFolder.open(checkpoint, base);
+                ExportedModel exported = unedited(model)) {
+            InferenceDefaults usage = usage(model, exported.tokenizer());
+            exported.edit(edits, base);
+            Path tokenizerDir = exported.tokenizer();
+            ModelCard card = exported.card(title, scoreFolders(scores));
             ModelExport.Settings settings =
                     new ModelExport.Settings(dtype, ModelExport.DEFAULT_SHARD_BYTES, tokenizerDir, card);
             ModelExport export = new ModelExport(
                     settings,
-                    usage(model, tokenizerDir),
+                    usage,
                     RunWrapper.find(
                             model.source(),
                             model.spec(),
@@ -73,7 +75,7 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Listener
                             log));
             ModelExport.Report report = adapter
                     ? export.exportAdapter(adapterOf(model), target)
-                    : export.export(model.specFor(tokenizerDir), counted(model, 2), target);
+                    : export.export(exported.model().specFor(tokenizerDir), counted(exported.model(), 2), target);
             if (tokenizerDir != null) {
                 TokenizerFiles.autoTokenizer(tokenizerDir)
                         .caveat(model.spec(), ModelWrapper.isIn(target))
@@ -93,20 +95,26 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Listener
     /** Writes a GGUF file and its Modelfile. */
     public GgufFiles toGguf(String title, GgufType type, Path target) throws IOException {
         try (log;
-                ModelFolder model = ModelFolder.open(checkpoint, base)) {
-            model.notes().forEach(log);
-            Path tokenizerDir = tokenizer(model);
+                ModelFolder model = ModelFolder.open(checkpoint, base);
+                ExportedModel exported = unedited(model)) {
+            InferenceDefaults usage = usage(model, exported.tokenizer());
+            exported.edit(edits, base);
             return GgufFiles.export(
                     title,
-                    licence(model),
-                    trust(model),
-                    model,
-                    counted(model, 1),
-                    tokenizerDir,
-                    usage(model, tokenizerDir),
+                    exported.licence(),
+                    exported.trust(),
+                    exported.model(),
+                    counted(exported.model(), 1),
+                    exported.tokenizer(),
+                    usage,
                     type,
                     target);
         }
+    }
+
+    private ExportedModel unedited(ModelFolder model) throws IOException {
+        model.notes().forEach(log);
+        return new ExportedModel(model, checkpoint, tokenizer(model), log);
     }
 
     /** Returns the model's weights, and reports progress as they are read {@code passes} times. */
@@ -143,18 +151,6 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Listener
         }
         throw new IllegalArgumentException(
                 checkpoint + " is not a LoRA run, so it has no adapter to export: leave out --adapter");
-    }
-
-    private ModelLicence licence(ModelFolder model) throws IOException {
-        return ExportDetails.licence(model, checkpoint, log);
-    }
-
-    /** Returns the state of the opened weights, and warns if they are doubtful. */
-    private Optional<Trust> trust(ModelFolder model) throws IOException {
-        Optional<Trust> trust = ModelTrust.of(model.huggingFaceDir().isPresent() ? checkpoint : Path.of(model.name()))
-                .map(ModelTrust::trust);
-        trust.flatMap(state -> TrustText.warning(checkpoint, state)).ifPresent(log);
-        return trust;
     }
 
     private List<Path> scoreFolders(List<Path> scores) {

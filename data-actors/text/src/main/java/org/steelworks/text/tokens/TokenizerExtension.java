@@ -1,0 +1,138 @@
+package org.steelworks.text.tokens;
+
+import static org.steelworks.text.tokens.TokenizerFolder.JSON;
+import static org.steelworks.text.tokens.TokenizerFolder.TOKENIZER_JSON;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.steelworks.text.bpe.Vocabulary;
+
+/**
+ * Writes a copy of a tokenizer with further added tokens. They are not special, and are matched in the text before it
+ * is normalized, as llama.cpp does. Blocks on disk I/O. Not thread-safe.
+ */
+public final class TokenizerExtension {
+    public static final String CONFIG = "tokenizer_config.json";
+
+    private static final String ADDED_TOKENS = "added_tokens";
+    private static final String DECODER = "added_tokens_decoder";
+    private static final String LEGACY_ADDED_TOKENS = "added_tokens.json";
+    private static final List<String> UNCHANGED_FILES =
+            List.of("vocab.json", "merges.txt", "special_tokens_map.json", "chat_template.jinja", "chat_template.json");
+
+    private final Path source;
+    private final TokenizerFolder folder;
+    private final Vocabulary vocabulary;
+    private final ObjectNode config;
+    private final ArrayNode added = JSON.createArrayNode();
+    private final Set<String> addedTexts = new HashSet<>();
+    private int nextId;
+
+    public TokenizerExtension(Path source) throws IOException {
+        this.source = source;
+        this.folder = new TokenizerFolder(source);
+        TokenizerDefinition definition = DefinitionReader.read(folder);
+        this.vocabulary = definition.vocabulary();
+        this.config = folder.config();
+        this.nextId = vocabulary.largestId() + 1;
+        definition.frame().path(ADDED_TOKENS).forEach(this::append);
+        // transformers also loads tokens that only tokenizer_config.json lists, so their ids are taken.
+        Map<Integer, JsonNode> listed = new TreeMap<>();
+        for (Map.Entry<String, JsonNode> token : config.path(DECODER).properties()) {
+            if (!token.getKey().matches("[0-9]{1,9}")) {
+                throw folder.invalid(CONFIG, DECODER + " has a key that is not a token's id; correct or remove it");
+            }
+            listed.put(Integer.valueOf(token.getKey()), token.getValue());
+        }
+        listed.forEach((id, token) -> {
+            if (id >= nextId && !has(token.path("content").asText())) {
+                append(BpeDefinition.addedTokenJson(id, token));
+            }
+        });
+    }
+
+    private void append(JsonNode token) {
+        added.add(token);
+        addedTexts.add(token.path("content").asText());
+        nextId = Math.max(nextId, token.path("id").asInt() + 1);
+    }
+
+    /** Whether the vocabulary or an added token has this text, so that it cannot get another id. */
+    public boolean has(String text) {
+        return vocabulary.id(text) >= 0 || addedTexts.contains(text);
+    }
+
+    /** The id that the next token gets. */
+    public int nextId() {
+        return nextId;
+    }
+
+    /** Adds a token that the tokenizer does not {@linkplain #has have}. */
+    public void add(String text) {
+        append(BpeDefinition.addedTokenJson(nextId, JSON.createObjectNode().put("content", text)));
+    }
+
+    /** Sets a key in the copy's {@code tokenizer_config.json}. */
+    public void configure(String key, JsonNode value) {
+        config.set(key, value);
+    }
+
+    /** Writes the copy into an empty folder. */
+    public void write(Path target) throws IOException {
+        for (String name : UNCHANGED_FILES) {
+            if (folder.has(name)) {
+                Files.copy(source.resolve(name), target.resolve(name));
+            }
+        }
+        if (folder.has(TOKENIZER_JSON)) {
+            writeDefinition(target.resolve(TOKENIZER_JSON));
+        }
+        if (config.path(DECODER).isObject() || !folder.has(TOKENIZER_JSON)) {
+            ObjectNode decoder = config.withObjectProperty(DECODER);
+            added.forEach(token -> decoder.putIfAbsent(
+                    token.path("id").asText(), token.<ObjectNode>deepCopy().without("id")));
+        }
+        Files.writeString(target.resolve(CONFIG), config.toPrettyString());
+        if (folder.has(LEGACY_ADDED_TOKENS)) {
+            ObjectNode ids = folder.readObject(LEGACY_ADDED_TOKENS);
+            for (JsonNode token : added) {
+                if (vocabulary.id(token.path("content").asText()) < 0) {
+                    ids.set(token.path("content").asText(), token.path("id"));
+                }
+            }
+            Files.writeString(target.resolve(LEGACY_ADDED_TOKENS), ids.toPrettyString() + "\n");
+        }
+    }
+
+    /** Streams the vocabulary and the merges, which keep their form. */
+    private void writeDefinition(Path file) throws IOException {
+        try (JsonGenerator out = JSON.createGenerator(Files.newBufferedWriter(file))) {
+            out.writeStartObject();
+            out.writeFieldName(ADDED_TOKENS);
+            JSON.writeTree(out, added);
+            folder.parse(TOKENIZER_JSON, in -> {
+                while (in.nextToken() == JsonToken.FIELD_NAME) {
+                    if (in.currentName().equals(ADDED_TOKENS)) {
+                        in.nextToken();
+                        in.skipChildren();
+                    } else {
+                        out.copyCurrentStructure(in);
+                    }
+                }
+                return file;
+            });
+            out.writeEndObject();
+        }
+    }
+}
