@@ -71,8 +71,15 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
      *
      * @param dense false for Steel-LLM's MoE layers, which support neither packing nor LoRA
      * @param trainedOnChatTokens whether the model was trained on the special tokens of the chat template
+     * @param hasUntrainedTokens whether tokens were added to the model, and their rows have not been trained
      */
-    record Model(long parameters, int hiddenSize, int contextLength, boolean dense, boolean trainedOnChatTokens) {
+    record Model(
+            long parameters,
+            int hiddenSize,
+            int contextLength,
+            boolean dense,
+            boolean trainedOnChatTokens,
+            boolean hasUntrainedTokens) {
         boolean isTiny() {
             return parameters < TINY_MODEL_PARAMETERS;
         }
@@ -289,6 +296,9 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
         }
         if (!fits(machine, minMemoryShape(false))) {
             return new MethodChoice(true, "full training does not fit into memory");
+        }
+        if (model.hasUntrainedTokens()) {
+            return new MethodChoice(false, "an adapter cannot train the rows of the model's added tokens");
         }
         if (!model.trainedOnChatTokens() && data.kind() != RunKind.PRETRAIN) {
             return new MethodChoice(false, "the model's embeddings must learn the turn markers of the chat format");

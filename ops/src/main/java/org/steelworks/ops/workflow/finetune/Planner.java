@@ -37,6 +37,7 @@ import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.gpu.plan.OverheadPlan;
 import org.steelworks.ops.platform.machine.MachineFacts;
 import org.steelworks.ops.run.export.ModelExporter;
+import org.steelworks.ops.run.export.UntrainedTokens;
 import org.steelworks.ops.run.files.StartingModel;
 import org.steelworks.ops.run.finetune.ReferenceAnswerCheck;
 import org.steelworks.ops.run.finetune.UntrainedEos;
@@ -75,6 +76,7 @@ final class Planner {
     private RunKind kind;
     private int layers;
     private int cpuWorkers = 1;
+    private boolean hasUntrainedTokens;
 
     /** The time that the starting model took to answer. The exported model will take about as long. */
     private double answerSeconds;
@@ -163,6 +165,8 @@ final class Planner {
         requireDisk(reader.read(costs.draftForShape(choice.shape())).training());
         describeGpus(costs, choice.shape());
         choice.reasons().forEach(log);
+        UntrainedTokens.warning(initialRecipe.training())
+                .ifPresent(warning -> log.accept("warning: " + warning.text()));
         if (!local) {
             log.accept("The steps fit "
                     + (hardware.hasGpus() ? "an assumed speed of the GPUs" : "workers with this machine's CPU")
@@ -250,10 +254,12 @@ final class Planner {
                 .withText("model.tokenizer", init)
                 .withPath("data.train", OutputFolder.SPLIT + "/" + DocumentSplit.TRAIN_SHARDS)
                 .withPath("data.validation", OutputFolder.SPLIT + "/" + DocumentSplit.HELD_OUT_SHARDS);
-        ModelSpec model = reader.read(draft.with("data.sequence_length", 1))
-                .training()
-                .model()
-                .spec();
+        Recipe recipe = reader.read(draft.with("data.sequence_length", 1));
+        if (UntrainedTokens.areRecordedIn(modelDir)) {
+            console.download(recipe);
+            hasUntrainedTokens = UntrainedTokens.of(recipe.training()).isPresent();
+        }
+        ModelSpec model = recipe.training().model().spec();
         chooseDevice(model);
         DocumentSplit.Shards shards =
                 split.pack(modelDir, model.maxPositions(), reader.userDraft().count("data.sequence_length"));
@@ -320,6 +326,7 @@ final class Planner {
         chooseDevice(model);
         requireMemory(model);
         console.download(recipe);
+        hasUntrainedTokens = UntrainedTokens.of(recipe.training()).isPresent();
         Optional<UntrainedEos> untrainedEos = UntrainedEos.of(recipe.training());
         if (untrainedEos.isPresent() && untrainedEos.get().plainEosTrained() && mayUsePlain(recipe)) {
             log.accept("Format: plain, because the model was not trained on the end token "
@@ -517,7 +524,8 @@ final class Planner {
                 model.hiddenSize(),
                 model.maxPositions(),
                 !model.feedForward().mixesPositions(),
-                trainedOnChatTokens);
+                trainedOnChatTokens,
+                hasUntrainedTokens);
         // A tiny model's matmuls are too small to benefit from multiple threads or CPU bf16.
         boolean mixedPrecision = !modelInfo.isTiny() && hardware.cpuBf16();
         // One multi-threaded worker needs only one copy of the model, and a small batch cannot keep a second worker

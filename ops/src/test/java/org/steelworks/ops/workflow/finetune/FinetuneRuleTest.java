@@ -17,7 +17,7 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.text.chat.ReasoningTags;
 
 class FinetuneRuleTest {
-    private static final FinetuneRule.Model SMALL = new FinetuneRule.Model(135_000_000, 576, 2048, true, true);
+    private static final FinetuneRule.Model SMALL = new FinetuneRule.Model(135_000_000, 576, 2048, true, true, false);
     private static final long GIB = 1L << 30;
 
     /** Trains 200 tokens per second. Full training needs 8 GiB, and LoRA 2 GiB. */
@@ -118,7 +118,7 @@ class FinetuneRuleTest {
 
     @Test
     void shouldFullyFineTuneABaseModelOnlyIfItFitsInMemory() {
-        FinetuneRule rule = rule(new FinetuneRule.Model(135_000_000, 576, 2048, true, false), 1000, List.of(50));
+        FinetuneRule rule = rule(new FinetuneRule.Model(135_000_000, 576, 2048, true, false, false), 1000, List.of(50));
 
         assertThat(rule.choose(new Laptop(16 * GIB), 600, 20).shape().lora()).isFalse();
         assertThat(rule.choose(new Laptop(4 * GIB), 600, 20).shape().lora()).isTrue();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.shard.ShardFile;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.gpu.plan.GpuBudget;
+import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.SparseModel;
 import org.steelworks.ops.cli.finetune.CommandConsole;
 import org.steelworks.ops.cli.finetune.FinetuneCommand;
@@ -130,6 +132,28 @@ class PlannedRecipeTest {
             assertThat(blocks.stream().flatMapToInt(Arrays::stream).filter(id -> id != 'z'))
                     .containsExactly(SampleData.END_TOKEN);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"DOCUMENT, AUTO", "QUESTIONS, AUTO", "QUESTIONS, LORA"})
+    void shouldTrainTheRowsOfAddedTokensOrWarn(SampleData data, FinetuneRule.Method method) throws Exception {
+        Path model = folder.resolve("extended");
+        Path tokens = Files.writeString(folder.resolve("tokens.txt"), "ferry");
+        Path original = SparseModel.write(folder.resolve("larger"), SMALL_LLAMA);
+        assertThat(CliRun.of("export", original, "--add-tokens", tokens, "--dtype=bfloat16", "--out", model)
+                        .exitCode())
+                .isZero();
+        StringWriter messages = new StringWriter();
+        command.setErr(new PrintWriter(messages)).setOut(new PrintWriter(messages));
+        List<Path> files = List.of(data.writeTraining(folder, 200));
+
+        Recipe recipe =
+                plan(new Request(model.toString(), files, List.of(), Map.of(), List.of(), method, 10, List.of()), 1);
+
+        boolean lora = method == FinetuneRule.Method.LORA;
+        assertThat(recipe.training().model().spec().hasLora()).isEqualTo(lora);
+        assertThat(messages.toString())
+                .contains((lora ? "warning: lora.rank: a LoRA" : "because an") + " adapter cannot train the rows");
     }
 
     @Test
