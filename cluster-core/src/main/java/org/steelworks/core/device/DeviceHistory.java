@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Which devices computed which steps of a run. It grows with the changes of the run's members, and not with its steps.
  * Its components are stored, and its decisions read them as {@link WorkSpan}s.
  *
- * @param start null unless the run began with the weights of another run
+ * @param start null unless the run began with the weights of another run, or has another run as its teacher
  */
 public record DeviceHistory(List<Work> work, @Nullable Start start) {
     public static final DeviceHistory EMPTY = new DeviceHistory(List.of(), null);
@@ -34,6 +34,21 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
 
         List<WorkSpan> spans() {
             return work.stream().map(Work::toSpan).toList();
+        }
+
+        /** The result is named after both starts, unless only one is doubtful. Adding a start twice changes nothing. */
+        private Start plus(Start other) {
+            List<Work> all =
+                    Stream.concat(work.stream(), other.work.stream()).distinct().toList();
+            if (run.endsWith(other.run) || isDoubtful() != other.isDoubtful()) {
+                Start named = isDoubtful() || !other.isDoubtful() ? this : other;
+                return new Start(named.run, named.step, all);
+            }
+            return new Start(run + " and step " + other.step + " of " + other.run, step, all);
+        }
+
+        private boolean isDoubtful() {
+            return TrustRule.doubt(Long.MAX_VALUE, spans()).isPresent();
         }
 
         /** A finding about one party to a dispute clears the other parties. */
@@ -241,6 +256,11 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
             all.add(Work.ofUnknownWorkers(step, Trust.State.UNCHECKED));
         }
         return new DeviceHistory(List.of(), new Start(run, step, all));
+    }
+
+    /** Returns the history of a run whose weights also depend on another model, such as a teacher. */
+    public DeviceHistory withAnotherStart(Start other) {
+        return new DeviceHistory(work, start == null ? other : start.plus(other));
     }
 
     // ---- the state of a step

@@ -92,7 +92,8 @@ public final class TrainingKernels {
         if (distill.teacher().needsGeneralBlock(positions)) {
             kernels.addAll(EvaluationKernels.BLOCK_KERNELS);
         }
-        if (distill.samplesAnswers() && student.hasLora()) {
+        // A fork may begin to sample, and must keep its fingerprint.
+        if (student.hasLora()) {
             kernels.add("lora_cached");
         }
         return kernels;

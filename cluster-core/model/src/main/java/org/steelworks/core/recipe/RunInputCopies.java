@@ -87,13 +87,20 @@ public final class RunInputCopies {
         return run.resolve(TEACHERS).resolve(TEACHER_PREFIX + firstStep);
     }
 
+    /** Whether a path has the form of a {@link #teacherFolder}. */
+    public static boolean isTeacherFolder(Path folder) {
+        return folder.getParent() != null
+                && folder.getParent().endsWith(TEACHERS)
+                && folder.getFileName().toString().matches(TEACHER_PREFIX + "[1-9][0-9]{0,17}");
+    }
+
     /** Returns the subfolders of a run's teachers by their first steps. Only a fork can have several. */
     public static NavigableMap<Long, Path> teacherFolders(Path run) throws IOException {
         NavigableMap<Long, Path> folders = new TreeMap<>();
         if (Files.isDirectory(run.resolve(TEACHERS))) {
             for (Path folder : Disk.list(run.resolve(TEACHERS), Files::isDirectory)) {
                 String name = folder.getFileName().toString();
-                if (name.matches(TEACHER_PREFIX + "[1-9][0-9]{0,17}")) {
+                if (isTeacherFolder(folder)) {
                     folders.put(Long.parseLong(name.substring(TEACHER_PREFIX.length())), folder);
                 }
             }

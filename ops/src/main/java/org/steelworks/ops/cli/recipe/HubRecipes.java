@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import org.steelworks.core.hub.HubDataUse;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.HubReference;
+import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
@@ -76,12 +77,12 @@ public final class HubRecipes {
         }
     }
 
-    /** Downloads only the tokenizer of a training recipe. Pretraining also needs that of its starting model. */
+    /** Downloads only the tokenizer of a training recipe. Pretraining also needs those of its starting model and its teacher. */
     public static void downloadTokenizer(CommandSpec command, Recipe recipe) {
         String key = recipe.training().model().tokenizer() == null ? "model.init" : "model.tokenizer";
         recipe.hubModels().stream()
                 .filter(use -> use.key().equals(key)
-                        || (use.key().equals("model.init")
+                        || (FixedRecipeKeys.COPIED_MODELS.contains(use.key())
                                 && !recipe.spec().kind().isFineTuning()))
                 .forEach(use -> HubArguments.fetch(command, use.name(), HubPart.TOKENIZER));
     }

@@ -106,7 +106,8 @@ public final class ForkCommand implements Callable<Integer> {
         if (cooldown != null && cooldown < 1) {
             throw new CommandFailure(CommandFailure.USAGE, "--cooldown " + cooldown + ": give 1 or more steps");
         }
-        ForkRequest request = new ForkRequest(step, overrides, skip, cooldown == null ? 0 : cooldown);
+        ForkRequest request = new ForkRequest(step, overrides, skip, cooldown == null ? 0 : cooldown)
+                .resolvedIn(Path.of("").toAbsolutePath());
         // Resuming a fork does not require its parent.
         if (!resume && VerifyFollower.isJob(parent.toString()) && !Files.exists(parent)) {
             return submit(request);

@@ -12,6 +12,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
@@ -39,6 +40,7 @@ import org.steelworks.core.run.RunCoordinator;
 import org.steelworks.core.run.RunStart;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.run.machine.RunPlanSettings;
+import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.feed.RunFeeder;
 import org.steelworks.data.feed.ShardRequest;
@@ -656,10 +658,15 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         if (!untempered.isEmpty()) {
             files.event(RunNotice.of(RunNotice.Type.WARNING, 0, "", -1, untempered));
         }
+        List<String> teachers = Stream.concat(
+                        Stream.of(spec.train()), opened.replay().stream().map(ReplayStage::train))
+                .flatMap(train -> train.distill().stream())
+                .map(DistillSpec::source)
+                .toList();
         getContext()
                 .spawn(
                         RunFilesHost.create(
-                                run, folder.checkpoints(), assignment.setup().init()),
+                                run, folder.checkpoints(), assignment.setup().init(), teachers),
                         "files",
                         DispatcherSelector.blocking());
         return stash.unstashAll(this);

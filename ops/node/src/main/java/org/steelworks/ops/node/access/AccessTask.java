@@ -2,6 +2,7 @@ package org.steelworks.ops.node.access;
 
 import java.nio.file.Path;
 import java.util.List;
+import org.steelworks.core.job.JobInputs;
 import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.remote.hub.HubSettings;
@@ -37,6 +38,13 @@ record AccessTask<T>(TokenAccess access, HubSettings hub, Path dir, Check<T> che
         @Override
         public Path run(RecipeAccess access) {
             return access.run(key, run);
+        }
+    }
+
+    record OfOptions(List<String> options, Path folder) implements Check<JobInputs> {
+        @Override
+        public JobInputs run(RecipeAccess access) {
+            return access.options(options, folder);
         }
     }
 

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.job.JobInputs;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeResource;
 import org.steelworks.ops.node.access.AccessRefused.Kind;
@@ -55,6 +56,10 @@ final class RecipeAccess implements InputCheck {
             Path base = probesFolder && !usable ? InputResolver.NO_FOLDER : folder;
             return new AllowedRecipe(base, resolver.resolve(text, name, base));
         });
+    }
+
+    JobInputs options(List<String> options, Path folder) {
+        return translateErrors(() -> resolver.resolveOptions(options, folder));
     }
 
     Path run(String key, Path run) {

@@ -81,6 +81,15 @@ public final class TokenAccess {
         check(null, new AccessTask.OfRun(key, run));
     }
 
+    /**
+     * Checks everything that {@code key=value} options reference.
+     *
+     * @param folder the folder against which relative paths are resolved, which the token may read
+     */
+    public void requireOptions(List<String> options, Path folder) {
+        check(null, new AccessTask.OfOptions(options, folder));
+    }
+
     private <T> T check(Path dir, AccessTask.Check<T> check) {
         AccessTask.Result<T> result;
         try {

@@ -76,6 +76,9 @@ public final class HistoryRoutes {
         return jobs.job(call.job())
                 .thenCompose(job -> accessGuard.check(call, () -> job, access -> {
                     access.requireRun("job " + job.id(), folder(job));
+                    if (!request.modelOverrides().isEmpty()) {
+                        access.requireOptions(request.modelOverrides(), folder(job));
+                    }
                     return job;
                 }))
                 .thenCompose(job -> read(new RunQuery.ForkRecipe(folder(job), request))

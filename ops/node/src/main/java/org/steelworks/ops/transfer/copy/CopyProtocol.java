@@ -1,6 +1,8 @@
 package org.steelworks.ops.transfer.copy;
 
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.UUID;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 import org.apache.pekko.stream.SourceRef;
@@ -22,7 +24,9 @@ public final class CopyProtocol {
         /** The published checkpoints. */
         CHECKPOINTS,
         /** The initial model. */
-        INIT
+        INIT,
+        /** The teachers, each in its {@link #teacherFolder}. A fork may replay steps with earlier ones. */
+        TEACHERS
     }
 
     /** A request to the node that stores the files. */
@@ -60,6 +64,11 @@ public final class CopyProtocol {
 
     /** @param failure the error message, or empty if the file is on disk */
     public record Stored(String failure) implements Message {}
+
+    /** Returns the folder in {@link Place#TEACHERS} of the teacher that has this path on the host. */
+    static String teacherFolder(String source) {
+        return "teacher-" + UUID.nameUUIDFromBytes(source.getBytes(StandardCharsets.UTF_8));
+    }
 
     /** The receptionist key of a run's file host. */
     public static ServiceKey<ToHost> key(RunId run) {

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -40,6 +41,7 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.ops.transfer.copy.CopyProtocol.Content;
 import org.steelworks.ops.transfer.copy.CopyProtocol.ListFiles;
 import org.steelworks.ops.transfer.copy.CopyProtocol.Listed;
@@ -51,8 +53,8 @@ import org.steelworks.ops.transfer.copy.CopyProtocol.ToHost;
 import org.steelworks.ops.transfer.range.FileRanges;
 
 /**
- * This node's local files for runs that another machine coordinates. Downloads the initial model and the needed buckets
- * once for all local workers, and uploads the checkpoint parts that they write. Thread-safe.
+ * This node's local files for runs that another machine coordinates. Downloads the initial model, the teacher and the
+ * needed buckets once for all local workers, and uploads the checkpoint parts that they write. Thread-safe.
  */
 public final class RunCopies {
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(10);
@@ -92,7 +94,10 @@ public final class RunCopies {
         return new RunSetup(
                 setup.run(),
                 setup.model(),
-                setup.train(),
+                setup.train()
+                        .mapDistill(distill -> distill.withTeacher(
+                                distill.teacher(),
+                                teacherDir(setup.run(), distill).toString())),
                 setup.sequenceLength(),
                 setup.init().isEmpty() ? "" : initialModelDir(setup.run()).toString(),
                 checkpoints(setup.run()).toString(),
@@ -124,7 +129,9 @@ public final class RunCopies {
 
     /** Whether this node has every file that its workers need to enter a generation. */
     public boolean hasFilesFor(RunSetup setup, GenerationPlan plan) {
-        return !lacksInitialModel(setup, plan.base()) && !lacksBuckets(setup.run(), plan);
+        return !lacksInitialModel(setup, plan.base())
+                && missingTeacher(setup).isEmpty()
+                && !lacksBuckets(setup.run(), plan);
     }
 
     /** Whether workers need the initial model's weights or tokenizer even when they resume from a later state. */
@@ -136,6 +143,14 @@ public final class RunCopies {
         return (base.source() == Base.Source.INITIAL || needsInitialModel(setup))
                 && !setup.init().isEmpty()
                 && !Files.isDirectory(initialModelDir(setup.run()));
+    }
+
+    /** Returns the local folder of the run's teacher, if it has not arrived yet. */
+    private Optional<Path> missingTeacher(RunSetup setup) {
+        return setup.train()
+                .distill()
+                .map(distill -> teacherDir(setup.run(), distill))
+                .filter(folder -> !Files.isDirectory(folder));
     }
 
     private boolean lacksBuckets(RunId run, GenerationPlan plan) {
@@ -164,7 +179,13 @@ public final class RunCopies {
                         checkpoints(run).resolve(plan.base().checkpoint()),
                         target -> fetchBuckets(run, plan, node, target))
                 : completed;
-        return modelDownload.thenCombine(bucketDownload, (modelDone, bucketsDone) -> modelDone);
+        CompletionStage<Done> teacherDownload = missingTeacher(setup)
+                .map(folder -> fetchOnce(
+                        folder, target -> fetchFolder(run, Place.TEACHERS, target.getFileName() + "/", target)))
+                .orElse(completed);
+        return modelDownload
+                .thenCombine(teacherDownload, (modelDone, teacherDone) -> modelDone)
+                .thenCombine(bucketDownload, (modelDone, bucketsDone) -> modelDone);
     }
 
     /**
@@ -194,13 +215,18 @@ public final class RunCopies {
     }
 
     private CompletionStage<Done> fetchInitialModel(RunId run, Path target) {
+        return fetchFolder(run, Place.INIT, "", target);
+    }
+
+    /** @param prefix the folder's name in {@code place} with a slash, or empty for its root */
+    private CompletionStage<Done> fetchFolder(RunId run, Place place, String prefix, Path target) {
         Path tempDir = target.resolveSibling(target.getFileName() + ".tmp");
-        return host(run).thenCompose(host -> this.<Listed>ask(host, reply -> new ListFiles(Place.INIT, "", reply))
+        return host(run).thenCompose(host -> this.<Listed>ask(host, reply -> new ListFiles(place, prefix, reply))
                 .thenCompose(listed -> {
                     requireSuccess(listed.failure());
                     recreateFolder(tempDir);
                     return Source.from(listed.files())
-                            .mapAsync(1, name -> fetchFile(host, name, tempDir))
+                            .mapAsync(1, name -> fetchFile(host, place, prefix + name, tempDir.resolve(name)))
                             .run(system);
                 })
                 .thenApply(done -> {
@@ -209,9 +235,9 @@ public final class RunCopies {
                 }));
     }
 
-    private CompletionStage<Done> fetchFile(ActorRef<ToHost> host, String name, Path target) {
-        return this.<Content>ask(host, reply -> new Read(Place.INIT, name, 0, Long.MAX_VALUE, reply))
-                .thenCompose(content -> write(name, content, content.bytes(), FileIO.toPath(target.resolve(name))));
+    private CompletionStage<Done> fetchFile(ActorRef<ToHost> host, Place place, String name, Path target) {
+        return this.<Content>ask(host, reply -> new Read(place, name, 0, Long.MAX_VALUE, reply))
+                .thenCompose(content -> write(name, content, content.bytes(), FileIO.toPath(target)));
     }
 
     private CompletionStage<Done> fetchBuckets(RunId run, GenerationPlan plan, String node, Path target) {
@@ -317,6 +343,11 @@ public final class RunCopies {
 
     private Path initialModelDir(RunId run) {
         return dir.resolve(run.value()).resolve("init");
+    }
+
+    /** @param distill the settings as the host sends them */
+    private Path teacherDir(RunId run, DistillSpec distill) {
+        return dir.resolve(run.value()).resolve(CopyProtocol.teacherFolder(distill.source()));
     }
 
     private static void requireSuccess(String failure) {

@@ -44,14 +44,22 @@ public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
     /** Null if the run starts from random weights. */
     private final Path init;
 
+    private final List<String> teachers;
+
     /** @param init folder of the initial model, or empty */
     public static Behavior<Command> create(RunId run, Path checkpoints, String init) {
-        return Behaviors.setup(
-                context -> new RunFilesHost(context, run, checkpoints, init.isEmpty() ? null : Path.of(init)));
+        return create(run, checkpoints, init, List.of());
     }
 
-    private RunFilesHost(ActorContext<Command> context, RunId run, Path checkpoints, Path init) {
+    /** @param teachers the folders of all teachers that the run's workers may need */
+    public static Behavior<Command> create(RunId run, Path checkpoints, String init, List<String> teachers) {
+        return Behaviors.setup(context ->
+                new RunFilesHost(context, run, checkpoints, init.isEmpty() ? null : Path.of(init), teachers));
+    }
+
+    private RunFilesHost(ActorContext<Command> context, RunId run, Path checkpoints, Path init, List<String> teachers) {
         super(context);
+        this.teachers = List.copyOf(teachers);
         this.checkpoints = checkpoints;
         this.init = init;
         ActorRef<ToHost> adapter = context.messageAdapter(ToHost.class, Request::new);
@@ -135,6 +143,14 @@ public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
     }
 
     private Path resolve(Place place, String name) throws IOException {
+        if (place == Place.TEACHERS) {
+            String[] parts = name.split("/", 2);
+            String teacher = teachers.stream()
+                    .filter(source -> CopyProtocol.teacherFolder(source).equals(parts[0]))
+                    .findFirst()
+                    .orElseThrow(() -> new IOException("the run has no such teacher"));
+            return FileRanges.resolve(Path.of(teacher), parts.length > 1 ? parts[1] : "");
+        }
         Path root = place == Place.CHECKPOINTS ? checkpoints : init;
         if (root == null) {
             throw new IOException("the run does not start from a model file");

@@ -95,6 +95,7 @@ record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolea
             tokenizer = null;
         }
         run.files(run.resolve(RunLicence.FOLDER), 1);
+        run.files(run.resolve(RunInputCopies.TEACHERS), 3);
         ModelLicence licence = RunLicence.insideRun(run.root(), model.spec()).orElseGet(() -> {
             contents.note(archiveDir + ": " + ExportDetails.UNKNOWN_LICENCE);
             return ModelLicence.NONE;

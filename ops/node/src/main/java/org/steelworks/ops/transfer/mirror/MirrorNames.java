@@ -49,8 +49,12 @@ final class MirrorNames {
             SCORES);
 
     /** Folders that do not change while the run trains. */
-    static final List<String> FOLDERS =
-            List.of(RunInputCopies.INITIAL_MODEL_FOLDER, RunInputCopies.TOKENIZER, TuningRun.FOLDER, RunLicence.FOLDER);
+    static final List<String> FOLDERS = List.of(
+            RunInputCopies.INITIAL_MODEL_FOLDER,
+            RunInputCopies.TOKENIZER,
+            TuningRun.FOLDER,
+            RunLicence.FOLDER,
+            RunInputCopies.TEACHERS);
 
     private MirrorNames() {}
 

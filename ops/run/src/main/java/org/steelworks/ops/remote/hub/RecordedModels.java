@@ -55,8 +55,7 @@ public final class RecordedModels implements HubModels {
             try {
                 hub().fetch(model.get(), HubPart.MODEL);
             } catch (HubException e) {
-                throw new IOException(
-                        "the run's starting model " + model.get() + " cannot be downloaded: " + e.getMessage(), e);
+                throw new IOException("the run's model " + model.get() + " cannot be downloaded: " + e.getMessage(), e);
             }
         }
     }

@@ -30,6 +30,8 @@ public final class MetricNames {
             "reward_margin",
             LOSS,
             StepMetricsJson.VALIDATION_LOSS,
+            "cross_entropy",
+            "divergence",
             TOKENS_PER_SECOND,
             LR,
             GRAD_NORM);

@@ -20,6 +20,7 @@ import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunLicence;
+import org.steelworks.ops.run.identity.StoredTeacher;
 import org.steelworks.ops.run.trust.ModelTrust;
 import org.steelworks.ops.run.trust.TrustText;
 
@@ -124,6 +125,7 @@ public final class ExportDetails {
                         .forEach(provenance::add);
             }
         }
+        provenance.addAll(StoredTeacher.cardLines(folder));
         trust.map(TrustText::cardLine).ifPresent(provenance::add);
         return new ModelCard(title, provenance, ModelScores.of(model, resultFolders), licence);
     }

@@ -120,6 +120,20 @@ public final class AuditFile {
         write(Disk.createFolders(dir), AuditRecord.EMPTY.withDevices(new DeviceHistory(List.of(), start)));
     }
 
+    /** Returns the work that led to a step of the run in {@code source}, which messages call {@code name}. */
+    public static DeviceHistory.Start startFrom(Path source, String name, long step) throws IOException {
+        return read(source)
+                .asStartOf(name, step, System.currentTimeMillis())
+                .devices()
+                .start();
+    }
+
+    /** Makes a run that has not started depend on one more model. */
+    public static void addStart(DeviceHistory.Start start, Path dir) throws IOException {
+        AuditRecord record = read(dir);
+        write(Disk.createFolders(dir), record.withDevices(record.devices().withAnotherStart(start)));
+    }
+
     private static void write(Path dir, AuditRecord record) throws IOException {
         new AtomicPublish(new DirectoryStore(dir))
                 .file("", FILE, MAPPER.writerWithDefaultPrettyPrinter().writeValueAsBytes(record));

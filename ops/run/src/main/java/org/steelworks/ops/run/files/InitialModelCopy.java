@@ -49,7 +49,8 @@ public final class InitialModelCopy {
         } catch (IOException e) {
             Disk.delete(tempFolder);
             throw new IOException(
-                    "the starting model " + source + " cannot be copied into " + run + " (" + e.getMessage()
+                    (RunInputCopies.isTeacherFolder(run) ? "the teacher " : "the starting model ") + source
+                            + " cannot be copied into " + run + " (" + e.getMessage()
                             + "): check the free space and the permissions, and start the run again",
                     e);
         }
@@ -102,16 +103,21 @@ public final class InitialModelCopy {
     }
 
     /**
-     * The {@code start} folders of neighbouring runs. Pipelines and {@code steel finetune} keep their runs one level
-     * deeper.
+     * The {@code start} folders of neighbouring runs and of their teachers. Pipelines and {@code steel finetune} keep
+     * their runs one level deeper.
+     *
+     * @param dir the folder of a run, or of a teacher in it
      */
     private static List<Path> siblingCopies(Path dir) {
-        Path run = dir.toAbsolutePath().normalize();
+        Path own = dir.toAbsolutePath().normalize();
+        boolean isTeacher = RunInputCopies.isTeacherFolder(own);
+        Path run = isTeacher ? own.getParent().getParent() : own;
         Path parent = run.getParent();
         Stream<Path> nestedSiblings =
                 children(parent == null ? null : parent.getParent()).map(other -> other.resolve(run.getFileName()));
         return Stream.concat(children(parent), nestedSiblings)
-                .filter(other -> !other.equals(run) && Files.isRegularFile(other.resolve(InitialModelOrigin.FILE)))
+                .flatMap(other -> Stream.concat(Stream.of(other), children(other.resolve(RunInputCopies.TEACHERS))))
+                .filter(other -> !other.equals(own) && Files.isRegularFile(other.resolve(InitialModelOrigin.FILE)))
                 .map(other -> other.resolve(RunInputCopies.INITIAL_MODEL_FOLDER))
                 .filter(start -> Files.isDirectory(start, LinkOption.NOFOLLOW_LINKS))
                 .toList();
@@ -120,7 +126,7 @@ public final class InitialModelCopy {
     /** Empty for a folder that cannot be listed. */
     private static Stream<Path> children(Path folder) {
         try {
-            return folder == null ? Stream.empty() : Disk.list(folder).stream();
+            return folder == null || !Files.isDirectory(folder) ? Stream.empty() : Disk.list(folder).stream();
         } catch (IOException | UncheckedIOException notReadable) {
             return Stream.empty();
         }

@@ -67,8 +67,12 @@ public final class InitialWeights {
         return copy(init, tokenizer, usage, runDir);
     }
 
-    /** Copies a pretraining run's initial weights, if it has any. */
-    static void copyForPretraining(ModelSource model, Path runDir) throws IOException {
+    /**
+     * Copies weights for which no tokenizer is needed: the initial ones of a pretraining run, if it has any, or a teacher's.
+     *
+     * @param runDir the folder of the run, or of the teacher in it
+     */
+    public static void copyWeights(ModelSource model, Path runDir) throws IOException {
         if (model.init() == null) {
             return;
         }

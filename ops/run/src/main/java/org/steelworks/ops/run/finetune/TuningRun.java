@@ -38,6 +38,7 @@ import org.steelworks.ops.run.files.RunTokenizer;
 import org.steelworks.ops.run.files.SettingsRule;
 import org.steelworks.ops.run.files.StartingModel;
 import org.steelworks.ops.run.identity.InputRecord;
+import org.steelworks.ops.run.identity.StoredTeacher;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -101,7 +102,7 @@ public final class TuningRun {
             throws IOException {
 
         if (!spec.kind().isFineTuning()) {
-            InitialWeights.copyForPretraining(spec.model(), dir);
+            InitialWeights.copyWeights(spec.model(), dir);
             FirstArithmetic.record(spec, dir, newest);
         } else if (!isPrepared(dir)) {
             ReencodingGuard.guard(
@@ -113,10 +114,11 @@ public final class TuningRun {
 
     /** Returns the spec of a run that is already prepared. */
     public static RunSpec.Training read(RunSpec.Training spec, Path dir) throws IOException {
-        if (!spec.kind().isFineTuning()) {
-            return InitialWeights.asPrepared(spec, dir);
-        }
-        return withRows(spec, dir.resolve(FOLDER), preparation(dir));
+        return StoredTeacher.applyTo(
+                spec.kind().isFineTuning()
+                        ? withRows(spec, dir.resolve(FOLDER), preparation(dir))
+                        : InitialWeights.asPrepared(spec, dir),
+                dir);
     }
 
     /**
@@ -171,6 +173,11 @@ public final class TuningRun {
         return preparation(dir).rows().train().stream()
                 .map(RowsReport.RowSet::samples)
                 .toList();
+    }
+
+    /** Returns the number of a prepared fine-tuning run's examples that have no answer. */
+    public static long barePrompts(Path dir) throws IOException {
+        return preparation(dir).rows().examples().barePrompts();
     }
 
     /** Returns the number of epochs that a prepared run trains on each source file. */
@@ -285,7 +292,7 @@ public final class TuningRun {
                 .map(reference -> StepName.of(reference).isPresent() ? dir.resolve(REFERENCE_STEP) : reference);
     }
 
-    /** Makes the next {@link #prepare} encode the examples and copy the initial weights again. */
+    /** Makes the next attempt encode the examples and copy the initial weights and the teacher again. */
     public static void discard(RunSpec.Training spec, Path dir) throws IOException {
         if (isPrepared(dir)) {
             Disk.deleteDurably(dir.resolve(FOLDER).resolve(FILE));
@@ -293,6 +300,10 @@ public final class TuningRun {
         String init = spec.model().init();
         if (init == null || !Path.of(init).startsWith(dir.resolve(RunInputCopies.INITIAL_MODEL_FOLDER))) {
             InitialWeights.deleteCopy(dir);
+        }
+        Path teacher = RunInputCopies.teacherFolder(dir, 1);
+        if (spec.teacherPath().filter(path -> Path.of(path).startsWith(teacher)).isEmpty()) {
+            Disk.delete(teacher);
         }
     }
 

@@ -22,6 +22,7 @@ import org.steelworks.ops.run.data.RequestedWeights;
 import org.steelworks.ops.run.data.RunDataState;
 import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.SettingsRule;
+import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.replay.RecordedRun;
 
 /** Compares a fork's recipe with its parent's, and rejects unsupported changes. */
@@ -46,6 +47,7 @@ final class ForkChanges {
         Recipe parentSettings = parent.recipeOf(fork.step());
         requireSameOptimizer(
                 parentSettings.training().train(), recipe.training().train());
+        requireTeachable(parent, recipe.training());
         Map<String, String> parentValues = Setting.yamlValuesByKey(parentSettings.settings());
         List<Fork.Change> changes = new ArrayList<>();
         Setting.yamlValuesByKey(recipe.settings()).forEach((key, text) -> {
@@ -125,6 +127,21 @@ final class ForkChanges {
                     + fork.optimizer().name().key()
                     + " in a fork, which continues with its parent's optimizer state. Start a new run with"
                     + " model.init: RUN@STEP");
+        }
+    }
+
+    private static void requireTeachable(RecordedRun parent, RunSpec.Training fork) throws IOException {
+        if (parent.spec().traits().hasTeacher() != fork.traits().hasTeacher()) {
+            throw new IllegalArgumentException(
+                    "a fork can replace distill.teacher, but cannot "
+                            + (fork.traits().hasTeacher() ? "add" : "remove")
+                            + " it, because the run's kernels and metrics depend on it. Start a new run with model.init: RUN@STEP");
+        }
+        if (fork.kind().isFineTuning()
+                && !fork.examples().takesBarePrompts()
+                && TuningRun.barePrompts(parent.dir()) > 0) {
+            throw new IllegalArgumentException("distill.on_policy must stay 1, because the run has only the prompts of "
+                    + TuningRun.barePrompts(parent.dir()) + " examples. Start a new run with model.init: RUN@STEP");
         }
     }
 

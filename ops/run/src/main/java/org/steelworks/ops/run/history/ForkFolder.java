@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.format.CheckpointMetadata;
@@ -21,10 +22,12 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.ledger.Fork;
+import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.ForkSpec;
 import org.steelworks.core.spec.ModelSource;
+import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.files.AuditFile;
 import org.steelworks.ops.run.files.FileCopies;
@@ -36,9 +39,12 @@ import org.steelworks.ops.run.files.RunLicence;
 import org.steelworks.ops.run.files.RunTokenizer;
 import org.steelworks.ops.run.finetune.InitialWeights;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.identity.StoredTeacher;
 import org.steelworks.ops.run.replay.RecordedRun;
 import org.steelworks.ops.run.replay.Replay;
 import org.steelworks.ops.run.replay.StepReplay;
+import org.steelworks.ops.run.tokens.TeacherTokens;
+import org.steelworks.ops.run.trust.ModelTrust;
 
 /**
  * Creates a fork's folder as if its run had stopped after the fork step. The ledger is written last, so a folder
@@ -133,6 +139,7 @@ final class ForkFolder {
                         RunDataFile.FILE,
                         RunTokenizer.FOLDER,
                         RunLicence.FOLDER,
+                        RunInputCopies.TEACHERS,
                         TuningRun.FOLDER,
                         AdaptedModel.INITIAL_MODEL_FOLDER)
                 .map(dir::resolve);
@@ -209,6 +216,7 @@ final class ForkFolder {
             // in pretraining, the adapter check or the replay detects changed initial weights
             replay.requireSameRecipeDigest(RunData.recipeDigestOf(parent.spec(), parent.dir()));
         }
+        copyTeachers(ledgerEntry, listener);
         Fingerprint fingerprint = writeState(replay, workerFingerprint, unfinished, listener);
         RunDataFile.write(dir, ForkChanges.data(parent, fork));
         for (String checkpoint : chapterStartCheckpoints()) {
@@ -229,6 +237,37 @@ final class ForkFolder {
         }
         listener.note(ledgerEntry.describe());
         ForkChanges.warnings(parent, recipe).forEach(warning -> listener.note("warning: " + warning));
+    }
+
+    /** The fork keeps the teachers of the steps that it inherits, because a replay needs them. */
+    private void copyTeachers(Fork ledgerEntry, Replay.Listener listener) throws IOException {
+        RunSpec.Training spec = recipe.training();
+        if (spec.teacherPath().isEmpty()) {
+            return;
+        }
+        for (Map.Entry<Long, Path> earlier : RunInputCopies.teacherFolders(parent.dir())
+                .headMap(fork.step(), true)
+                .entrySet()) {
+            FileCopies.link(earlier.getValue(), RunInputCopies.teacherFolder(dir, earlier.getKey()));
+        }
+        if (fork.step() > 0
+                && ledgerEntry.changes().stream()
+                        .noneMatch(change -> change.key().equals(FixedRecipeKeys.TEACHER))) {
+            return;
+        }
+        Optional<StoredTeacher> known = StoredTeacher.named(spec, parent.dir());
+        if (known.isPresent()) {
+            FileCopies.link(known.get().folder(), RunInputCopies.teacherFolder(dir, fork.step() + 1));
+            return;
+        }
+        RunTeacher teacher = new RunTeacher(spec, dir, parent.isConfined(), listener);
+        teacher.download();
+        TeacherTokens.check(
+                        spec,
+                        RunTokenizer.candidateFolders(parent.dir()).stream().findFirst())
+                .forEach(warning -> listener.note("warning: " + warning.text()));
+        teacher.store(fork.step() + 1);
+        ModelTrust.inheritFromTeacher(spec.teacherPath().get(), dir);
     }
 
     /** Copies the model's configuration, starting weights, tokenizer and example rows. A hub model stays in the cache. */

@@ -2,6 +2,8 @@ package org.steelworks.ops.run.history;
 
 import com.fasterxml.jackson.databind.node.TextNode;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -10,6 +12,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.steelworks.core.hub.StepName;
+import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.ForkKeyRule;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.DataSpec;
@@ -66,6 +70,31 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
 
     private static boolean isMixture(String override) {
         return key(override).equals(DATA_KEY) || WEIGHT.matcher(key(override)).matches();
+    }
+
+    /** The overrides that name a model, which {@link #recipe} opens. */
+    public List<String> modelOverrides() {
+        return sets.stream()
+                .filter(override -> key(override).equals(FixedRecipeKeys.TEACHER))
+                .toList();
+    }
+
+    /** Returns a copy in which a teacher that exists relative to {@code folder} has an absolute path. */
+    public ForkRequest resolvedIn(Path folder) {
+        List<String> resolved = new ArrayList<>();
+        for (String override : sets) {
+            String value = override.substring(override.indexOf('=') + 1).strip();
+            boolean isLocal = modelOverrides().contains(override)
+                    && !value.isEmpty()
+                    && Files.exists(StepName.folderOf(folder.resolve(value)));
+            resolved.add(
+                    isLocal
+                            ? key(override) + "="
+                                    + TextNode.valueOf(
+                                            folder.resolve(value).normalize().toString())
+                            : override);
+        }
+        return new ForkRequest(step, resolved, skip, cooldown);
     }
 
     private boolean overrides(String key) {

@@ -4,6 +4,7 @@ import static org.steelworks.core.recipe.FixedRecipeKeys.CONFIG;
 import static org.steelworks.core.recipe.FixedRecipeKeys.INIT;
 import static org.steelworks.core.recipe.FixedRecipeKeys.REFERENCE;
 import static org.steelworks.core.recipe.FixedRecipeKeys.REWARD_COMMAND;
+import static org.steelworks.core.recipe.FixedRecipeKeys.TEACHER;
 import static org.steelworks.core.recipe.FixedRecipeKeys.TOKENIZER;
 
 import java.io.IOException;
@@ -33,10 +34,11 @@ import org.steelworks.ops.run.identity.InputRule;
 import org.steelworks.ops.run.identity.InputRule.Finding;
 import org.steelworks.ops.run.identity.InputRule.Verdict;
 import org.steelworks.ops.run.identity.InputRule.Version;
+import org.steelworks.ops.run.identity.StoredTeacher;
 
 /**
  * Compares the inputs that a recipe names with those that the run in a folder began with ({@link InputRule}). The run's
- * copies show what its model and tokenizer were, and its {@link InputRecord} knows the rest. The recipe digest covers
+ * copies show what its models and tokenizer were, and its {@link InputRecord} knows the rest. The recipe digest covers
  * shards. An edited input causes a warning, because the run reads its own copy. Another input is refused, because the
  * stored recipe would name it. Blocks on disk I/O.
  */
@@ -158,7 +160,7 @@ public final class RunInputs {
     /** Returns a finding for each input that is not the same. */
     private List<Finding> findings() throws IOException {
         List<Finding> findings = new ArrayList<>();
-        Stream.of(startingModel(), configuration(), tokenizer(), reference(), reward())
+        Stream.of(startingModel(), teacher(), configuration(), tokenizer(), reference(), reward())
                 .forEach(finding -> finding.ifPresent(findings::add));
         for (String key : requested.inputs().keySet()) {
             boolean isTraining = key.startsWith(FixedRecipeKeys.TRAIN_DATA);
@@ -179,12 +181,24 @@ public final class RunInputs {
         if (!mayOpenModel(INIT) || (copy.isEmpty() && !isFineTuning())) {
             return Optional.empty();
         }
-        fetchIfMoved(INIT);
-        ModelSpec stored = RunInputCopies.storedModel(dir).orElse(null);
-        Function<String, Optional<String>> weights = location -> digests.weights(location, stored);
+        return compareWeights(INIT, copy, RunInputCopies.storedModel(dir).orElse(null));
+    }
+
+    /** A run that has lost its copy reads the teacher itself, so the recipe digest covers it. */
+    private Optional<Finding> teacher() throws IOException {
+        Optional<Path> copy =
+                mayOpenModel(TEACHER) ? StoredTeacher.newest(dir).map(StoredTeacher::weights) : Optional.empty();
+        return copy.isEmpty() ? Optional.empty() : compareWeights(TEACHER, copy, null);
+    }
+
+    /** @param architecture describes weights without a usable configuration, or null */
+    private Optional<Finding> compareWeights(String key, Optional<Path> copy, ModelSpec architecture)
+            throws IOException {
+        fetchIfMoved(key);
+        Function<String, Optional<String>> weights = location -> digests.weights(location, architecture);
         // Without an original, there is no need to read the copy.
-        boolean exists = ContentDigests.localPath(location(requested, INIT)).isPresent();
-        return compare(INIT, copy.filter(any -> exists).map(Path::toString).flatMap(weights), weights);
+        boolean exists = ContentDigests.localPath(location(requested, key)).isPresent();
+        return compare(key, copy.filter(any -> exists).map(Path::toString).flatMap(weights), weights);
     }
 
     /** Finds a configuration that was edited in place. One at another location is read, so the recipe digest covers it. */
@@ -288,8 +302,9 @@ public final class RunInputs {
     private void fetchIfMoved(String key) throws IOException {
         String location = location(requested, key);
         if (hasMoved(key) && S3Url.isUrl(location)) {
-            S3Input input =
-                    new S3Input(S3Url.parse(location), key.equals(INIT) ? S3Input.Part.MODEL : S3Input.Part.ALL);
+            S3Input input = new S3Input(
+                    S3Url.parse(location),
+                    FixedRecipeKeys.COPIED_MODELS.contains(key) ? S3Input.Part.MODEL : S3Input.Part.ALL);
             ChildTasks.IN_PROCESS.run(new FetchInputs(List.of(input)));
         }
     }

@@ -26,19 +26,20 @@ import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.replay.RecordedRun;
 import org.steelworks.ops.run.replay.Replay;
 import org.steelworks.ops.run.replay.StepReplay;
+import org.steelworks.ops.run.tokens.TeacherTokens;
 import org.steelworks.ops.run.trust.ModelTrust;
 
 /**
  * Initializes a new run from another run: with a fork's state, or with the weights of {@code RUN@STEP} as the initial
- * or DPO reference model. Also copies the initial model's licence and trust state. Blocks on disk I/O and during any replay. Each
- * method may be repeated after a crash.
+ * or DPO reference model. Also copies the teacher, and the licence and trust state of these models. Blocks on disk I/O
+ * and during any replay. Each method may be repeated after a crash.
  */
 public final class RunOrigin {
 
     private RunOrigin() {}
 
     /**
-     * Initializes the run folder. Does nothing if the run has already started.
+     * Initializes the run folder. A run that has already started only gets its teacher back, if it has lost it.
      *
      * @param dir the absolute run folder
      * @param confined whether reward programs run without the node's access tokens
@@ -72,15 +73,29 @@ public final class RunOrigin {
 
     private static void prepare(Recipe recipe, Path dir, boolean confined, boolean local, Replay.Listener listener)
             throws IOException {
-        if (RunInputCopies.hasStarted(dir)) {
-            return;
+        RunSpec.Training spec = recipe.training();
+        if (!RunInputCopies.hasStarted(dir)) {
+            initialize(recipe, dir, confined, local, listener);
         }
+        // The job may still discard the files of an earlier attempt, so only the job copies the teacher.
+        if (spec.teacherPath().isPresent() && !local) {
+            new RunTeacher(spec, dir, confined, listener).ensureStored();
+        }
+    }
+
+    private static void initialize(Recipe recipe, Path dir, boolean confined, boolean local, Replay.Listener listener)
+            throws IOException {
         RunSpec.Training spec = recipe.training();
         if (spec.fork() != null) {
             try (RecordedRun parent = RecordedRun.open(Path.of(spec.fork().run()), null, confined)) {
                 new ForkFolder(parent, recipe, dir).create(local, listener);
             }
             return;
+        }
+        if (spec.kind().isFineTuning()) {
+            // Refuse another tokenizer before anything is copied. The run reports the warnings when it decides its
+            // tokens.
+            TeacherTokens.check(spec);
         }
         if (!TuningRun.isPrepared(dir) && !InitialWeights.isCopied(spec.model().init(), dir)) {
             writeStep(spec.model().init(), dir.resolve(InitialWeights.STEP_FOLDER), confined, listener);
@@ -92,14 +107,16 @@ public final class RunOrigin {
                             : RunLicence.find(Path.of(model.init()), model.spec(), confined),
                     dir);
         }
+        if (spec.teacherPath().isPresent()) {
+            ModelTrust.inheritFromTeacher(spec.teacherPath().get(), dir);
+        }
         if (spec.kind().hasPairs() && !TuningRun.isPrepared(dir)) {
             writeStep(spec.objective().dpo().reference(), dir.resolve(TuningRun.REFERENCE_STEP), confined, listener);
         }
     }
 
     /** Writes the state of a model that is named as {@code RUN@STEP}. Downloads the base of a LoRA run if the cache has lost it. */
-    private static void writeStep(String model, Path state, boolean confined, Replay.Listener listener)
-            throws IOException {
+    static void writeStep(String model, Path state, boolean confined, Replay.Listener listener) throws IOException {
         new RecordedModels(confined)
                 .fetch(
                         Optional.ofNullable(model)

@@ -22,6 +22,7 @@ import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunLicence;
 import org.steelworks.ops.run.files.RunTokenizer;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.identity.StoredTeacher;
 import org.steelworks.ops.run.replay.RecordedRun;
 import org.steelworks.ops.run.replay.Replay;
 import org.steelworks.ops.run.replay.StepReplay;
@@ -65,6 +66,7 @@ public final class StepFiles {
         writeCheckpoint(replay, folder.resolve(CheckpointLocation.FOLDER), listener);
         copyTokenizer(run, folder);
         RunLicence.save(RunLicence.savedCopy(run.dir()), folder);
+        StoredTeacher.copyDescriptions(run.dir(), step, folder);
         if (run.spec().kind().isFineTuning()) {
             FileCopies.linkModel(run.dir().resolve(TuningRun.FOLDER), folder.resolve(TuningRun.FOLDER));
         }

@@ -46,6 +46,7 @@ import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunLicence;
 import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.run.identity.StoredTeacher;
 
 /**
  * Finds every file, model and program that a recipe's job will use, including transitive references. It opens a file
@@ -94,6 +95,11 @@ public final class InputResolver {
      */
     public JobInputs resolve(String text, String name, Path folder) {
         return resolve(uses(text, name, folder));
+    }
+
+    /** The inputs that {@code key=value} options name, each of which has passed the check. */
+    public JobInputs resolveOptions(List<String> options, Path folder) {
+        return resolve(RecipeResources.ofOptions(options, folder));
     }
 
     /** Resolves a stored job's inputs, except those that its run has copied into its folder. */
@@ -377,8 +383,13 @@ public final class InputResolver {
      * check, so no relative path may point outside it.
      */
     public void restoredRun(String key, Path run) {
-        for (Path copy :
-                List.of(run.resolve(RunInputCopies.INITIAL_MODEL_FOLDER), run.resolve(RunInputCopies.TOKENIZER))) {
+        List<Path> copies = new ArrayList<>(
+                List.of(run.resolve(RunInputCopies.INITIAL_MODEL_FOLDER), run.resolve(RunInputCopies.TOKENIZER)));
+        teachers(key, run).stream()
+                .filter(teacher -> teacher.hub().isEmpty())
+                .map(StoredTeacher::weights)
+                .forEach(copies::add);
+        for (Path copy : copies) {
             if (PeftConfig.isIn(copy)) {
                 throw invalid(key, copy, "is an adapter, which no run keeps there");
             }
@@ -404,7 +415,16 @@ public final class InputResolver {
                     .findValuesAsText("folder")
                     .forEach(rows -> requireReadable(key, run.resolve(ROWS).resolveSibling(rows)));
         }
+        teachers(key, run).forEach(teacher -> checkRecordedModel(key, teacher.weights()));
         checkAddedData(key, run);
+    }
+
+    private static List<StoredTeacher> teachers(String key, Path run) {
+        try {
+            return StoredTeacher.all(run);
+        } catch (IOException e) {
+            throw invalid(key, run.resolve(RunInputCopies.TEACHERS), "cannot be read");
+        }
     }
 
     private void checkAddedData(String key, Path run) {

@@ -1,5 +1,6 @@
 package org.steelworks.ops.run.replay;
 
+import com.fasterxml.jackson.databind.node.TextNode;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,9 +20,11 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.ledger.Fork;
 import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.ForkKeyRule;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.run.RunAssignment;
 import org.steelworks.core.run.machine.RunPlanSettings;
 import org.steelworks.core.spec.RunSpec;
@@ -31,6 +34,7 @@ import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.identity.StoredTeacher;
 
 /** A read-only snapshot of a training run's folder. The run may keep training. Blocking, and not thread-safe. */
 public final class RecordedRun implements Closeable {
@@ -99,10 +103,17 @@ public final class RecordedRun implements Closeable {
         return TuningRun.read(confined ? source.training().asConfined() : source.training(), dir);
     }
 
-    /** Downloads the initial weights if they come from a hub model that is no longer cached. */
+    /** Downloads the initial weights and the teachers, as far as they are hub models that the cache has lost. */
     public void fetchInitialWeights(Consumer<String> notes) throws IOException {
         new RecordedModels(confined)
                 .fetch(Optional.ofNullable(spec.model().init()).map(Path::of).flatMap(RecordedModels::missing), notes);
+        Optional<StoredTeacher> current = StoredTeacher.named(spec, dir);
+        for (StoredTeacher teacher : StoredTeacher.all(dir)) {
+            Path weights = current.equals(Optional.of(teacher))
+                    ? Path.of(spec.teacherPath().orElseThrow())
+                    : teacher.weights();
+            new RecordedModels(confined).fetch(RecordedModels.missing(weights), notes);
+        }
     }
 
     /** Opens the samples and reads the starting weights, as a replay needs. */
@@ -114,6 +125,11 @@ public final class RecordedRun implements Closeable {
     /** The absolute run folder. */
     public Path dir() {
         return dir;
+    }
+
+    /** Whether the hub and reward programs are used without the node's tokens. */
+    public boolean isConfined() {
+        return confined;
     }
 
     public Path checkpoints() {
@@ -139,8 +155,8 @@ public final class RecordedRun implements Closeable {
         List<String> overrides = new ArrayList<>();
         for (Fork fork : ledger.forks()) {
             if (fork.step() >= step) {
-                // The ledger is untrusted, so accept only allow-listed keys, none of which names a file or program. The
-                // oldest fork's value comes last and takes precedence.
+                // The ledger is untrusted, so accept only allow-listed keys. Only the teacher names a file, which
+                // is never opened. The oldest fork's value comes last and takes precedence.
                 fork.changes().stream()
                         .filter(change -> ForkKeyRule.isRecorded(change.key()))
                         .forEach(change -> overrides.add(0, change.key() + "=" + change.from()));
@@ -153,9 +169,23 @@ public final class RecordedRun implements Closeable {
     public Recipe recipeOf(long step) throws IOException {
         List<String> overrides = overridesAt(step);
         if (!overrides.isEmpty() && !earlierRecipes.containsKey(overrides)) {
-            earlierRecipes.put(overrides, read(overrides));
+            earlierRecipes.put(overrides, read(withStoredTeacher(overrides, step)));
         }
         return earlierRecipes.getOrDefault(overrides, recipe);
+    }
+
+    /** Replaces a teacher that the ledger names with the one that the run has stored for a step. */
+    private List<String> withStoredTeacher(List<String> overrides, long step) throws IOException {
+        String prefix = FixedRecipeKeys.TEACHER + "=";
+        List<String> replaced = new ArrayList<>(overrides);
+        if (replaced.removeIf(override -> override.startsWith(prefix))) {
+            StoredTeacher teacher = StoredTeacher.at(dir, step)
+                    .orElseThrow(() ->
+                            new NoSuchFileException(dir.resolve(RunInputCopies.TEACHERS) + " lacks the teacher of step "
+                                    + step + ": restore that folder, or use the fork's parent"));
+            replaced.add(prefix + TextNode.valueOf(teacher.location()));
+        }
+        return replaced;
     }
 
     /** The device setup for computing a step. */

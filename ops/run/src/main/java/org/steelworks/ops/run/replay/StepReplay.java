@@ -155,7 +155,8 @@ public final class StepReplay {
     /** Throws if the recipe digest has changed, for example because the initial model was modified. */
     public void requireSameRecipeDigest(String currentDigest) throws IOException {
         if (!currentDigest.equals(recipeDigest)) {
-            throw new IOException("the starting model or the validation data of " + run.dir()
+            throw new IOException("the starting model" + (run.spec().traits().hasTeacher() ? ", the teacher" : "")
+                    + " or the validation data of " + run.dir()
                     + " changed after the run began, or its recipe was edited: restore what " + RunFolder.RECIPE
                     + " names");
         }

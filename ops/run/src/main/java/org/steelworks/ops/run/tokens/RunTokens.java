@@ -32,10 +32,9 @@ public sealed interface RunTokens {
     record FromShards(Recipe recipe, TokenDescription description, List<Warning> warnings) implements RunTokens {}
 
     /** A run that has started, a fork, a fine-tuning run, or a run whose shards have no index on this machine. */
-    record FromRecipe(Recipe recipe) implements RunTokens {
-        @Override
-        public List<Warning> warnings() {
-            return List.of();
+    record FromRecipe(Recipe recipe, List<Warning> warnings) implements RunTokens {
+        public FromRecipe(Recipe recipe) {
+            this(recipe, List.of());
         }
     }
 
@@ -60,7 +59,7 @@ public sealed interface RunTokens {
             return new FromRecipe(recipe);
         }
         if (run.kind().isFineTuning() || shards.isEmpty()) {
-            return new FromRecipe(AutoKeys.ofNewRun(recipe, OptionalInt.empty()));
+            return new FromRecipe(AutoKeys.ofNewRun(recipe, OptionalInt.empty()), TeacherTokens.check(run));
         }
         return fromShards(recipe, TokenSourceReader.ofNewRun(run, shards));
     }
@@ -74,6 +73,7 @@ public sealed interface RunTokens {
         TokenDescription tokens = result.tokens();
         Recipe decided = AutoKeys.ofNewRun(recipe, OptionalInt.of(tokens.ignoreIndex()));
         List<Warning> warnings = new ArrayList<>(result.warnings());
+        warnings.addAll(TeacherTokens.check(recipe.training(), tokens));
         sources.start()
                 .flatMap(start -> SettingsRule.checkStartingModel(model, start.spec()))
                 .ifPresent(warnings::add);

@@ -106,7 +106,7 @@ final class TokenSourceReader {
     }
 
     /** Empty if the model cannot be read yet. The run reports that when it loads the weights. */
-    private static Optional<Start> start(String init, Optional<KnownTokenizer> named) {
+    static Optional<Start> start(String init, Optional<KnownTokenizer> named) {
         Path folder = StepName.folderOf(Path.of(init));
         try {
             if (Files.isRegularFile(folder.resolve("config.json")) && !PeftConfig.isIn(folder)) {
@@ -119,7 +119,7 @@ final class TokenSourceReader {
                 return Optional.of(start(init, model, named));
             }
         } catch (IOException | FormatException | IllegalArgumentException e) {
-            LOG.debug("model.init {} cannot be read", init, e);
+            LOG.debug("the model {} cannot be read", init, e);
             return Optional.empty();
         }
     }

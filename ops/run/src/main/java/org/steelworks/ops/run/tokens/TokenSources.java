@@ -28,7 +28,7 @@ record TokenSources(
     record Config(String file, ModelSpec spec, Set<String> statedIds) {}
 
     /**
-     * The model of {@code model.init}.
+     * The model of {@code model.init}, or the teacher.
      *
      * @param endIds the tokens at which it stops
      */

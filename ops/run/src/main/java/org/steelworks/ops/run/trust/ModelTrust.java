@@ -39,6 +39,7 @@ public record ModelTrust(Path run, long step, String doubt) {
     private static final int MAX_CARD_BYTES = 1 << 20;
     private static final Pattern CARD_STEP = Pattern.compile("(?m)^- step ([0-9]{1,18}) of recipe ([\\w-]+)");
     private static final Pattern CARD_CHAPTER = Pattern.compile("(?m)^- chapter ([0-9]{1,18}) of its run began");
+    private static final String TEACHER_PREFIX = "its teacher ";
     private static final String ADVICE = ": use the model of the repaired run instead";
 
     /** Returns the state of a step of a run. A record that cannot be read makes every step doubtful. */
@@ -166,8 +167,24 @@ public record ModelTrust(Path run, long step, String doubt) {
         if (origin.doubt.isEmpty()) {
             AuditFile.inherit(origin.run, origin.step, dir);
         } else {
-            Work spoiled = Work.undated("its workers", 1, origin.step, Trust.State.DOUBTFUL);
-            AuditFile.inherit(new DeviceHistory.Start(String.valueOf(init), origin.step, List.of(spoiled)), dir);
+            AuditFile.inherit(origin.spoiledStart(String.valueOf(init)), dir);
         }
+    }
+
+    /** Makes a run that has not started depend on the state of its teacher too, besides what it has inherited. */
+    public static void inheritFromTeacher(String teacher, Path dir) throws IOException {
+        Optional<ModelTrust> found = of(Path.of(teacher));
+        if (found.isPresent()) {
+            ModelTrust origin = found.get();
+            AuditFile.addStart(
+                    origin.doubt.isEmpty()
+                            ? AuditFile.startFrom(origin.run, TEACHER_PREFIX + origin.run, origin.step)
+                            : origin.spoiledStart(TEACHER_PREFIX + teacher),
+                    dir);
+        }
+    }
+
+    private DeviceHistory.Start spoiledStart(String name) {
+        return new DeviceHistory.Start(name, step, List.of(Work.undated("its workers", 1, step, Trust.State.DOUBTFUL)));
     }
 }
