@@ -42,7 +42,7 @@ class InitialWeightsTest {
 
         for (String name : List.of("second", "third")) {
             Path run = dir.resolve(name);
-            InitialWeights.copyForPretraining(new ModelSource(null, spec, previous.toString(), null), run);
+            InitialWeights.copyWeights(new ModelSource(null, spec, previous.toString(), null), run);
             List<String> notes = new ArrayList<>();
 
             assertThat(RunWrapper.find(ZEROS, spec, run, notes::add)).isEmpty();
