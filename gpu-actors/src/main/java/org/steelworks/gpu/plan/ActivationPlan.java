@@ -49,7 +49,7 @@ final class ActivationPlan {
         this.w = (long) spec.feedForward().experts() * spec.feedForward().innerSize();
     }
 
-    /** The peak in bytes. */
+    /** The peak in bytes, with the run's teacher. */
     long peakBytes() {
         long checkpointedInputBytes = tokens * d * FP32 * train.recomputeLayers();
         boolean general = spec.needsGeneralBlock(shape.length());
@@ -64,7 +64,18 @@ final class ActivationPlan {
                 general ? blocks.backwardBytes(shape) + fp32CopyBytes(blocks.maxBlockWeights()) : layerBackwardBytes();
         long lastLayerPeakBytes =
                 checkpointedInputBytes + (savedBytes > 0 ? savedBytes : recomputedLayerBytes) + backwardBytes;
-        return Math.max(checkpointedInputBytes + savedBytes + lmHeadBytes(), lastLayerPeakBytes);
+        long headPeakBytes = checkpointedInputBytes + savedBytes + lmHeadBytes();
+        return DistillPlan.of(spec, train)
+                .map(distill -> distill.peakBytes(shape, chunkRows, upcastsMatmuls, headPeakBytes, lastLayerPeakBytes))
+                .orElse(Math.max(headPeakBytes, lastLayerPeakBytes));
+    }
+
+    /** The peak of the layers in a pass without gradients: one layer's activations and its gated values. */
+    long forwardBytes() {
+        BlockActivations blocks = new BlockActivations(spec, matmulBytes);
+        return spec.needsGeneralBlock(shape.length())
+                ? tokens * blocks.forwardBytesPerToken() + fp32CopyBytes(blocks.maxBlockWeights())
+                : savedBytesPerLayer() + tokens * (FP32 * d + matmulBytes * 2L * w) + fp32CopyBytes(3 * d * w);
     }
 
     /**
@@ -145,14 +156,15 @@ final class ActivationPlan {
                 + fp32CopyBytes(3 * d * w);
     }
 
-    /**
-     * The head's bytes: its input, norm and gradient, a chunk of logits with its copies, and any fp32 copy of the LM
-     * head.
-     */
+    /** The head's bytes: its input, norm and gradient, and one chunk. */
     private long lmHeadBytes() {
+        return tokens * d * FP32 * 3 + chunkBytes();
+    }
+
+    /** A chunk of logits with its copies, and any fp32 copy of the LM head. */
+    long chunkBytes() {
         long logits = (long) chunkRows * spec.vocabSize();
-        return tokens * d * FP32 * 3
-                + logits * FP32 * (shape.usesEntropy() ? 2 : 1)
+        return logits * FP32 * (shape.usesEntropy() ? 2 : 1)
                 + (matmulBytes == BF16 ? logits * BF16 : 0)
                 + fp32CopyBytes(d * spec.vocabSize());
     }

@@ -8,11 +8,12 @@ import org.steelworks.core.spec.TrainSpec;
  * The device memory that one worker needs, in bytes. It excludes libraries and allocator fragmentation.
  *
  * @param weights the compute weights, plus the reference or frozen base model if there is one
+ * @param teacher the teacher's weights, or 0 without a teacher
  * @param gradients the current leaf, plus the partial sums of the leaf tree unless they are on the host
  * @param activations the largest of a micro-batch's activations, the rollouts' KV caches and Muon's temporary memory
  * @param sumsOnHost whether each leaf is copied to the host and summed there. It does not affect the results.
  */
-public record DevicePlan(long weights, long gradients, long activations, boolean sumsOnHost) {
+public record DevicePlan(long weights, long teacher, long gradients, long activations, boolean sumsOnHost) {
     private static final int FP32 = 4;
     /**
      * Partial sums stay on the device if the total fits this fraction of its memory. The rest covers libraries,
@@ -37,6 +38,7 @@ public record DevicePlan(long weights, long gradients, long activations, boolean
             long memory) {
         PassShape shape = PassShape.of(table.spec(), train, objective, length);
         long weights = PassShape.computeWeightBytes(table, train.precision()) + shape.referenceBytes(table, train);
+        long teacher = DistillPlan.weightBytes(train);
         long activations = Math.max(
                 new ActivationPlan(table.spec(), train, shape, headChunkRows, false).peakBytes(),
                 shape.rolloutBytes(table.spec(), train));
@@ -47,12 +49,16 @@ public record DevicePlan(long weights, long gradients, long activations, boolean
                 table.elements() * FP32 + (elementBytes < FP32 ? table.maxVectorLength() * elementBytes : 0);
         long partialSumBytes = table.elements() * elementBytes * MemoryPlan.partialSums(leaves);
         boolean onHost = leaves == 1
-                || weights + leafGradientBytes + partialSumBytes + activations > MAX_MEMORY_FRACTION * memory;
+                || weights + teacher + leafGradientBytes + partialSumBytes + activations > MAX_MEMORY_FRACTION * memory;
         return new DevicePlan(
-                weights, onHost ? leafGradientBytes : leafGradientBytes + partialSumBytes, activations, onHost);
+                weights,
+                teacher,
+                onHost ? leafGradientBytes : leafGradientBytes + partialSumBytes,
+                activations,
+                onHost);
     }
 
     public long total() {
-        return weights + gradients + activations;
+        return weights + teacher + gradients + activations;
     }
 }

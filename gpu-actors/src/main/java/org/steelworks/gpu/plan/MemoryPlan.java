@@ -20,6 +20,7 @@ import org.steelworks.core.spec.TrainSpec;
  *     reduced gradients for the others. Within a machine this is shared memory, which counts as resident in both
  *     processes but exists once.
  * @param reference the reference model or LoRA's frozen base, or 0 if it is on a device
+ * @param teacher the teacher's weights, or 0 if they are on a device
  * @param moments both AdamW moments of the held buckets
  * @param snapshots the bucket copies that let training continue while a checkpoint is written
  * @param activations the largest of a micro-batch's activations, the rollouts' KV caches and Muon's temporary memory,
@@ -33,6 +34,7 @@ public record MemoryPlan(
         long gradients,
         long receivedGradients,
         long reference,
+        long teacher,
         long moments,
         long snapshots,
         long activations,
@@ -110,6 +112,7 @@ public record MemoryPlan(
                 gradients + readByOthers * elementBytes,
                 elements / workers * (workers - 1 + replicas - 1) * elementBytes,
                 isCpu ? shape.referenceBytes(table, train) : 0,
+                isCpu ? DistillPlan.weightBytes(train) : 0,
                 heldElements * FP32 * 2,
                 snapshots(table, train),
                 activations,
@@ -126,6 +129,7 @@ public record MemoryPlan(
                 gradients - roots + hostSumBytes(table, train, workers),
                 receivedGradients,
                 reference,
+                teacher,
                 moments,
                 snapshots,
                 activations,
@@ -164,12 +168,17 @@ public record MemoryPlan(
         return (long) Math.max(1, (int) (buckets * SNAPSHOT_POOL_FRACTION)) * bucket * 3 * FP32;
     }
 
+    /** The part of the total that exists once for all workers of a machine. */
+    public long shared() {
+        return reference + teacher;
+    }
+
     public long total() {
         return masterWeights
                 + computeWeights
                 + gradients
                 + receivedGradients
-                + reference
+                + shared()
                 + moments
                 + snapshots
                 + activations

@@ -75,8 +75,8 @@ public final class MemoryRule {
         return new WorkerMemory(
                 memory,
                 gradientBytes,
-                alone.total() - alone.gradients() - alone.reference() - stateBytes + leafBytes,
-                alone.reference(),
+                alone.total() - alone.gradients() - alone.shared() - stateBytes + leafBytes,
+                alone.shared(),
                 stateBytes + gradientBytes,
                 PassShape.computeWeightBytes(table, train.precision()),
                 maxDeviceLeaves);

@@ -3,6 +3,7 @@ package org.steelworks.gpu.plan;
 import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.model.VectorKind;
+import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunTraits;
@@ -50,7 +51,10 @@ public record PassShape(
         // With precomputed reference log-probabilities, each pass has one pair. Assume no saving from its shared
         // prompt, which may be short.
         int rows = !traits.kind().hasPairs() ? train.microBatch() : hasReference ? 2 * train.microBatch() : 2;
-        return new PassShape(rows, length, (long) rows * length, (long) rows * length, false, hasReference, 0);
+        long sampledAnswers =
+                train.distill().filter(DistillSpec::samplesAnswers).isPresent() ? rows : 0;
+        return new PassShape(
+                rows, length, (long) rows * length, (long) rows * length, false, hasReference, sampledAnswers);
     }
 
     /** The bytes of the reference model or LoRA's frozen base, in the compute dtype. */
@@ -70,6 +74,8 @@ public record PassShape(
 
     /** Bytes of the KV caches and logits of the answers that are generated together. */
     long rolloutBytes(ModelSpec model, TrainSpec train) {
-        return RolloutRule.bytes(model, train, rolloutBatchSize / rows, rolloutBatchSize, length);
+        return DistillPlan.of(model, train)
+                .map(distill -> distill.rolloutBytes(rows, length))
+                .orElseGet(() -> RolloutRule.bytes(model, train, rolloutBatchSize / rows, rolloutBatchSize, length));
     }
 }

@@ -164,7 +164,10 @@ public record ThroughputPlan(
         double skippedBackwardSeconds = layerScale * layerSeconds * frozenLayers * LORA_BACKWARD_FRACTION;
         double recomputeSeconds =
                 layerScale * layerSeconds * Math.min(train.recomputeLayers(), model.layers()) * FORWARD_FRACTION;
-        double microBatchSeconds = forwardBackwardSeconds - skippedBackwardSeconds + recomputeSeconds;
+        double teacherSeconds = DistillPlan.of(model, train)
+                .map(distill -> distill.relativeSeconds(length, computed) * forwardBackwardSeconds)
+                .orElse(0.0);
+        double microBatchSeconds = forwardBackwardSeconds - skippedBackwardSeconds + recomputeSeconds + teacherSeconds;
         long leaves = (train.leaves() + (long) workers - 1) / workers;
         double updateFraction = (1.0 + replicas) / (2.0 * workers);
         // a worker also copies the buckets that it does not update to and from its GPU
@@ -220,6 +223,17 @@ public record ThroughputPlan(
     /** Returns a plan in which each step adds a forward pass of a reference model. */
     public ThroughputPlan withReferencePass(long steps) {
         return withExtraTime(stepSeconds * FORWARD_FRACTION, leafSeconds * FORWARD_FRACTION, steps);
+    }
+
+    /**
+     * Returns a plan in which a validation's micro-batch takes as long as one of training.
+     *
+     * @param batches the busiest worker's micro-batches in one validation
+     */
+    public ThroughputPlan withValidationLikeTraining(TrainSpec train, long batches) {
+        double validation = validations(train) * batches * leafSeconds / train.accumulate();
+        return new ThroughputPlan(
+                stepSeconds, tokensPerSecond, validation, totalSeconds - validationSeconds + validation, leafSeconds);
     }
 
     private static double withoutUpdate(double seconds, double updateSeconds) {

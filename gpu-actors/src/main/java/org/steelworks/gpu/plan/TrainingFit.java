@@ -38,9 +38,11 @@ public record TrainingFit(
 
     /** Returns a message with the sizes and a remedy if the estimate exceeds the free memory. */
     public Optional<String> shortageMessage(GpuBudget gpu) {
+        long teacher = DistillPlan.weightBytes(train);
+        String worker = teacher == 0 ? "a worker" : "with a teacher of " + GpuBudget.formatSize(teacher) + ", a worker";
         return bytes() <= gpu.freeBytes()
                 ? Optional.empty()
-                : Optional.of("a worker needs about " + gpu.shortageMessage(bytes(), remedy(gpu)));
+                : Optional.of(worker + " needs about " + gpu.shortageMessage(bytes(), remedy(gpu)));
     }
 
     /**
@@ -53,6 +55,7 @@ public record TrainingFit(
         // The LM head may skip prompt tokens.
         DevicePlan plan = traits().kind().isFineTuning() ? plan(knownLength, 1) : plan(length, headChunkRows);
         double minBytes = plan.weights()
+                + plan.teacher()
                 + plan.gradients()
                 + (1 - MAX_RELATIVE_ERROR) * minActivationFraction() * plan.activations();
         return minBytes > gpu.freeBytes() ? shortageMessage(gpu) : Optional.empty();
@@ -63,7 +66,9 @@ public record TrainingFit(
      * pair may share nearly all tokens.
      */
     private double minActivationFraction() {
-        return traits().hasRollouts() ? 0 : 1.0 / traits().sequencesPerSample();
+        return PassShape.of(table.spec(), train, objective, length).rolloutBatchSize() > 0
+                ? 0
+                : 1.0 / traits().sequencesPerSample();
     }
 
     private RunTraits traits() {
@@ -113,8 +118,11 @@ public record TrainingFit(
         }
         boolean loraHelps = traits().kind().isFineTuning()
                 && !table.spec().hasLora()
-                && PassShape.computeWeightBytes(table, minMemorySpec.precision()) < gpu.usableBytes();
-        return loraHelps ? "train a LoRA adapter with lora.rank=16" + extraAdvice : null;
+                && PassShape.computeWeightBytes(table, minMemorySpec.precision()) + plan.teacher() < gpu.usableBytes();
+        if (loraHelps) {
+            return "train a LoRA adapter with lora.rank=16" + extraAdvice;
+        }
+        return plan.teacher() > 0 ? "use a smaller distill.teacher, a smaller model or a larger GPU" : null;
     }
 
     private TrainingFit with(TrainSpec candidate, int positions) {

@@ -12,11 +12,14 @@ import org.steelworks.core.spec.ModelSpec;
  * token-by-token form. An expert of softmoe_v2 or v3 is counted per slot rather than per token.
  * Activation recomputation is not counted, since it does not advance training.
  *
- * <p>A step's {@code mfu} is this count for {@code global_batch} sequences, divided by the step time, the number of
- * members and one member's peak rate. Workers measure the peak in the run's precision when they open the run
- * ({@code GemmRate}), and the highest measurement is used.
+ * <p>A step's {@code mfu} is this count for {@code global_batch} sequences, plus a teacher's forward pass, divided by
+ * the step time, the number of members and one member's peak rate. Workers measure the peak in the run's precision when
+ * they open the run ({@code GemmRate}), and the highest measurement is used.
  */
 public final class FlopCount {
+    /** The forward pass's fraction of the FLOPs of a model without an adapter. */
+    public static final double FORWARD_FRACTION = 1.0 / 3;
+
     /** FLOPs per multiply-accumulate (MAC): two each for the forward matmul and the two backward matmuls. */
     private static final int FLOPS_PER_MAC = 6;
 
@@ -29,7 +32,7 @@ public final class FlopCount {
     public static double ofSequence(ModelSpec model, int tokens) {
         ParameterTable trainable = ParameterTable.of(model);
         ParameterTable table = trainable.base();
-        double weightMacs = (double) tokens * model.vocabSize() * model.hiddenSize();
+        double weightMacs = headMacs(model, tokens);
         double coreMacs = 0;
         for (int layer = 0; layer < model.layers(); layer++) {
             for (Block.Linear linear : Block.mixer(model, layer).linears()) {
@@ -42,6 +45,20 @@ public final class FlopCount {
                 ? FLOPS_PER_FROZEN_MAC * weightMacs
                         + FLOPS_PER_MAC * (coreMacs + (double) tokens * trainable.elements())
                 : FLOPS_PER_MAC * (weightMacs + coreMacs);
+    }
+
+    /** Returns the LM head's part of {@link #ofSequence}. */
+    public static double ofHead(ModelSpec model, int tokens) {
+        return (model.hasLora() ? FLOPS_PER_FROZEN_MAC : FLOPS_PER_MAC) * headMacs(model, tokens);
+    }
+
+    /** Returns the FLOPs of a frozen model's forward pass for one sequence. */
+    public static double ofForward(ModelSpec model, int tokens) {
+        return FORWARD_FRACTION * ofSequence(model.base(), tokens);
+    }
+
+    private static double headMacs(ModelSpec model, int tokens) {
+        return (double) tokens * model.vocabSize() * model.hiddenSize();
     }
 
     /** The products with which a layer mixes positions. */

@@ -36,6 +36,9 @@ public final class RowLengths {
     /** The length distributions of the training and validation splits. */
     public record Splits(RowLengths train, RowLengths validation) {}
 
+    /** @param answerTokens the room that a packed row keeps for the sampled answer to a bare prompt */
+    private record Size(int tokens, int answerTokens) {}
+
     /** Thrown to stop reading a source once enough examples have been sampled. */
     private static final class SampleLimitReached extends IOException {
         private static final long serialVersionUID = 1;
@@ -74,8 +77,8 @@ public final class RowLengths {
             int maxExamples,
             Splits splits)
             throws IOException {
-        List<Integer> train = new ArrayList<>();
-        List<Integer> heldOut = new ArrayList<>();
+        List<Size> train = new ArrayList<>();
+        List<Size> heldOut = new ArrayList<>();
         ExampleTally tally = new ExampleTally();
         double scale = 1;
         try {
@@ -86,11 +89,12 @@ public final class RowLengths {
                     }
                     boolean isValidation = QuestionHash.isHeldOut(example.questionHash(), validationFraction);
                     for (List<int[]> rows : example.samples()) {
-                        (isValidation ? heldOut : train)
-                                .add(rows.stream()
-                                        .mapToInt(row -> row.length)
-                                        .max()
-                                        .orElseThrow());
+                        int length =
+                                rows.stream().mapToInt(row -> row.length).max().orElseThrow();
+                        int answerTokens = example.isBarePrompt()
+                                ? request.examples().onPolicy().newTokens()
+                                : 0;
+                        (isValidation ? heldOut : train).add(new Size(length, answerTokens));
                         RowLengths split = isValidation ? splits.validation : splits.train;
                         if (rows.size() == 2) {
                             split.addPair(rows.get(0), rows.get(1));
@@ -113,14 +117,14 @@ public final class RowLengths {
         splits.validation.add(rows(request, heldOut), files.source(), scale);
     }
 
-    private static List<Integer> rows(RowsRequest request, List<Integer> examples) {
+    private static List<Integer> rows(RowsRequest request, List<Size> examples) {
         if (!request.examples().packed()) {
-            return examples;
+            return examples.stream().map(Size::tokens).toList();
         }
         RowPacker packer = new RowPacker(request.sequenceLength());
         List<Integer> rows = new ArrayList<>();
-        for (int length : examples) {
-            RowPacker.Row full = packer.add(new int[length], 0, null);
+        for (Size example : examples) {
+            RowPacker.Row full = packer.add(new int[example.tokens()], example.answerTokens(), null);
             if (full != null) {
                 rows.add(full.tokens().length);
             }

@@ -41,6 +41,16 @@ public final class SftTokenCounts {
         return sharedPrefix;
     }
 
+    /** The mean length of an example, and at least 1. */
+    public double meanTokens() {
+        return Math.max(1, (double) tokens / Math.max(1, examples));
+    }
+
+    /** The mean number of an example's trained tokens. It is 0 for bare prompts. */
+    public double meanTargets() {
+        return (double) targets / Math.max(1, examples);
+    }
+
     /** The positions that a causal model's layers compute for a micro-batch whose examples have this many tokens. */
     public double layerPositions(double exampleTokens) {
         return sharedPrefix + exampleTokens * (inputs - examples * sharedPrefix) / Math.max(1, tokens);

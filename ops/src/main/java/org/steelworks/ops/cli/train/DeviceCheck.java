@@ -1,6 +1,10 @@
 package org.steelworks.ops.cli.train;
 
 import java.io.PrintWriter;
+import java.util.Optional;
+import java.util.function.Function;
+import org.steelworks.core.spec.DistillSpec;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.gpu.model.CudaSupportRule;
 import org.steelworks.gpu.plan.GpuBudget;
@@ -14,11 +18,17 @@ import org.steelworks.ops.workflow.train.LocalDevices;
 final class DeviceCheck {
     private DeviceCheck() {}
 
-    /** @throws DeviceMissingException without GPUs that support the run's model, precision and workers */
+    /** @throws DeviceMissingException without GPUs that support the run's models, precision and workers */
     static GpuBudget requireGpu(RunSpec.Training run, int workers) {
         GpuBudget gpu = LocalDevices.firstGpu();
-        int headSize = run.model().spec().attention().headSize();
-        CudaSupportRule.unsupportedReason(headSize, run.train().precision(), gpu.capability())
+        Function<ModelSpec, Optional<String>> refusal = model -> CudaSupportRule.unsupportedReason(
+                model.attention().headSize(), run.train().precision(), gpu.capability());
+        refusal.apply(run.model().spec())
+                .or(() -> run.train()
+                        .distill()
+                        .map(DistillSpec::teacher)
+                        .flatMap(refusal)
+                        .map(reason -> "distill.teacher: " + reason))
                 .ifPresent(reason -> {
                     throw new DeviceMissingException(reason);
                 });

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.gpu.plan.DistillPlan;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.ops.platform.machine.MachineFacts;
 import org.steelworks.ops.run.finetune.Workload;
@@ -15,7 +16,7 @@ import org.steelworks.ops.run.plan.WorkerNeeds;
  * Compares a plan with this machine's memory.
  *
  * @param shortages why the run does not fit
- * @param warnings why it would not fit after the loss of a worker or a machine
+ * @param warnings why it would not fit after the loss of a worker or a machine, or may need more than planned
  */
 public record MemoryCheck(List<String> shortages, List<String> warnings) {
     public static MemoryCheck of(
@@ -25,10 +26,11 @@ public record MemoryCheck(List<String> shortages, List<String> warnings) {
         long available =
                 plan.pace() == null ? Long.MAX_VALUE : MachineFacts.read().memoryBytes();
         List<String> shortages = new ArrayList<>();
-        hostShortage(plan, layout.workersOnHost(), available).ifPresent(shortages::add);
+        hostShortage(plan, run, layout.workersOnHost(), available).ifPresent(shortages::add);
         gpu.flatMap(WorkerNeeds.onGpu(run, workload.maxLength())::shortageMessage)
                 .ifPresent(shortages::add);
         List<String> warnings = new ArrayList<>();
+        packedRollouts(plan, run, workload).ifPresent(warnings::add);
         if (shortages.isEmpty() && plan.oneWorkerFewer() != null) {
             afterWorkerLoss(plan, layout, available).ifPresent(warnings::add);
         }
@@ -41,13 +43,42 @@ public record MemoryCheck(List<String> shortages, List<String> warnings) {
         return new MemoryCheck(shortages, warnings);
     }
 
-    private static Optional<String> hostShortage(PlanReport plan, int localWorkers, long available) {
+    private static Optional<String> hostShortage(
+            PlanReport plan, RunSpec.Training run, int localWorkers, long available) {
         long needed = hostBytes(plan, plan.memoryPerWorker().get("total"), localWorkers);
-        return needed <= available
+        if (needed <= available) {
+            return Optional.empty();
+        }
+        long teacher = plan.memoryPerWorker().getOrDefault("teacher", 0L);
+        String teacherShare = teacher == 0
+                ? ""
+                : " (" + PlanText.size(teacher) + " of it for the teacher "
+                        + run.train().distill().orElseThrow().source() + ")";
+        String remedy = teacher >= available
+                ? "use a smaller distill.teacher, or a machine with more memory"
+                : "use " + (teacher == 0 ? "" : "a smaller distill.teacher, ")
+                        + "fewer workers, cluster.replicas below all, or a smaller train.micro_batch";
+        return Optional.of(localWorkers + " workers need " + PlanText.size(needed) + teacherShare
+                + ", this machine has " + PlanText.size(available) + "; " + remedy);
+    }
+
+    /** The plan counts one sampled answer for each row, but a packed row has several. */
+    private static Optional<String> packedRollouts(PlanReport plan, RunSpec.Training run, Workload workload) {
+        Workload.Sampled sampled = workload.sampled();
+        if (sampled == null || sampled.answers() <= run.train().microBatch()) {
+            return Optional.empty();
+        }
+        int answers = (int) Math.ceil(sampled.answers());
+        long needed = DistillPlan.of(run.model().spec(), run.train())
+                .orElseThrow()
+                .rolloutBytes(answers, sampled.promptTokens() + sampled.answerTokens());
+        long planned =
+                (plan.gpu() == null ? plan.memoryPerWorker() : plan.gpu().deviceMemoryPerWorker()).get("activations");
+        return needed <= planned
                 ? Optional.empty()
-                : Optional.of(localWorkers + " workers need " + PlanText.size(needed) + ", this machine has "
-                        + PlanText.size(available)
-                        + "; use fewer workers, cluster.replicas below all, or a smaller train.micro_batch");
+                : Optional.of("a micro-batch of packed rows samples about " + answers + " answers, which take up to "
+                        + PlanText.size(needed - planned) + " more than the planned activations; set data.packing=none"
+                        + " if that does not fit");
     }
 
     /** The remaining workers take over the lost worker's optimizer state and leaves. */
@@ -61,12 +92,14 @@ public record MemoryCheck(List<String> shortages, List<String> warnings) {
     }
 
     /**
-     * Returns the host memory that a machine's workers need. They share one copy of the reference model or frozen
-     * weights.
+     * Returns the host memory that a machine's workers need. They share one copy of the reference model, the frozen
+     * weights and the teacher.
      */
     private static long hostBytes(PlanReport plan, long workerBytes, int workers) {
         Map<String, Long> memory = plan.memoryPerWorker();
-        long shared = memory.getOrDefault("reference", 0L) + memory.getOrDefault("frozen_weights", 0L);
+        long shared = memory.getOrDefault("reference", 0L)
+                + memory.getOrDefault("frozen_weights", 0L)
+                + memory.getOrDefault("teacher", 0L);
         return workerBytes * workers - shared * (workers - 1);
     }
 }

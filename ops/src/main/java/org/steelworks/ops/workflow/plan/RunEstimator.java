@@ -75,7 +75,8 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
             ThroughputPlan timing = probe.plan(layout, network);
             scaling = network == null ? null : scaling(probe, network);
             double overhead = OverheadPlan.seconds(
-                    needs.host().total(),
+                    needs.host().total()
+                            + (needs.device() == null ? 0 : needs.device().teacher()),
                     checkpointBytes,
                     train.steps(),
                     run.checkpoint().everySteps());
@@ -149,6 +150,9 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
         if (memory.reference() > 0) {
             parts.put(lora ? "frozen_weights" : "reference", memory.reference());
         }
+        if (memory.teacher() > 0) {
+            parts.put("teacher", memory.teacher());
+        }
         parts.put("moments", memory.moments());
         parts.put("snapshots", memory.snapshots());
         parts.put("activations", memory.activations());
@@ -161,6 +165,9 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
     private static PlanReport.Gpu gpuMemory(WorkerNeeds needs, Optional<GpuBudget> gpu) {
         Map<String, Long> parts = new LinkedHashMap<>();
         parts.put("weights", needs.device().weights());
+        if (needs.device().teacher() > 0) {
+            parts.put("teacher", needs.device().teacher());
+        }
         parts.put("gradients", needs.device().gradients());
         parts.put("activations", needs.device().activations());
         parts.put("total", needs.device().total());

@@ -16,6 +16,7 @@ import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.SpecDigest;
@@ -268,7 +269,8 @@ public final class RunDataState {
                 fence,
                 spec.objective(),
                 digests.base(),
-                spec.train().optimizer().name());
+                spec.train().optimizer().name(),
+                spec.train().distill().map(DistillSpec::teacher).orElse(null));
     }
 
     static String digest(RunSpec.Training spec, Path dir, RunDataFile record, ShardListing listing) throws IOException {

@@ -29,6 +29,7 @@ import org.steelworks.data.plan.FeedPlan;
  * @param fence the fencing number of the scheduler that started the run
  * @param objective the fine-tuning objective, or null for pretraining
  * @param base the frozen base model if the run trains an adapter, otherwise null
+ * @param teacher null if the run has none
  */
 public record RunFolder(
         RunId run,
@@ -45,7 +46,8 @@ public record RunFolder(
         long fence,
         ObjectiveSpec objective,
         BaseModel base,
-        OptimizerName optimizer) {
+        OptimizerName optimizer,
+        ModelSpec teacher) {
     /**
      * The checkpoint retention policy.
      *

@@ -19,7 +19,9 @@ final class StepLines {
 
     StepLines(RunFolder folder) {
         this.folder = folder;
-        this.stepFlops = folder.feed().globalBatch() * FlopCount.ofSequence(folder.model(), folder.sequenceLength());
+        int length = folder.sequenceLength();
+        double teacherFlops = folder.teacher() == null ? 0 : FlopCount.ofForward(folder.teacher(), length);
+        this.stepFlops = folder.feed().globalBatch() * (FlopCount.ofSequence(folder.model(), length) + teacherFlops);
     }
 
     StepRecord record(Decision decision) {

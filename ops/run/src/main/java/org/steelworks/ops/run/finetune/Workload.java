@@ -2,10 +2,13 @@ package org.steelworks.ops.run.finetune;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
+import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.finetune.example.RowLengths;
+import org.steelworks.data.finetune.example.SftTokenCounts;
 import org.steelworks.gpu.plan.ThroughputPlan.ComputedFractions;
 
 /**
@@ -18,6 +21,7 @@ import org.steelworks.gpu.plan.ThroughputPlan.ComputedFractions;
  * @param validationBatches the micro-batches per validation; 0 without validation data
  * @param computed the fraction of the padded positions that is computed
  * @param samples the sample count of each fine-tuning source; empty if the examples were not encoded
+ * @param sampled the answers that a student samples for its teacher, or null if it samples none
  */
 public record Workload(
         long steps,
@@ -26,7 +30,17 @@ public record Workload(
         int validationLength,
         int validationBatches,
         ComputedFractions computed,
-        List<Long> samples) {
+        List<Long> samples,
+        Sampled sampled) {
+    /**
+     * The answers that one micro-batch samples, if none ends early.
+     *
+     * @param answers their expected number
+     * @param promptTokens the mean length of their prompts
+     * @param inValidation whether the validation data has only prompts, so that a validation generates too
+     */
+    public record Sampled(double answers, int promptTokens, int answerTokens, boolean inValidation) {}
+
     /** A micro-batch is padded to a multiple of 8 positions, which adds 3.5 on average. */
     private static final double MEAN_PADDING = 3.5;
 
@@ -40,7 +54,11 @@ public record Workload(
                 length,
                 validates(run) ? run.train().validateBatches() : 0,
                 run.kind().readsPromptsOnly() ? grpoFractions(run, length) : ComputedFractions.ALL,
-                List.of());
+                List.of(),
+                onPolicy(run)
+                        .map(distill ->
+                                sampled(run, distill, run.train().microBatch(), length - distill.newTokens(), false))
+                        .orElse(null));
     }
 
     /**
@@ -74,7 +92,53 @@ public record Workload(
         ComputedFractions computed = run.kind().hasPairs()
                 ? sharedPromptFractions(run, length, rows.meanPromptTokens(), rows.meanAnswerTokens())
                 : sftFractions(run, length, rows);
-        return new Workload(steps, length, maxLength, validationLength, validationBatches, computed, rows.sourceRows());
+        Workload given = new Workload(
+                steps, length, maxLength, validationLength, validationBatches, computed, rows.sourceRows(), null);
+        return onPolicy(run)
+                .map(distill -> given.withSampledAnswers(run, distill, rows, validation))
+                .orElse(given);
+    }
+
+    private static Optional<DistillSpec> onPolicy(RunSpec.Training run) {
+        return run.train().distill().filter(DistillSpec::samplesAnswers);
+    }
+
+    private static Sampled sampled(
+            RunSpec.Training run, DistillSpec distill, double examples, int promptTokens, boolean inValidation) {
+        int prompt = Math.max(1, promptTokens);
+        int room = Math.max(1, run.data().sequenceLength() - prompt);
+        return new Sampled(distill.onPolicy() * examples, prompt, Math.min(room, distill.newTokens()), inValidation);
+    }
+
+    /** Replaces a share of the given answers with sampled ones of the maximum length. */
+    private Workload withSampledAnswers(
+            RunSpec.Training run, DistillSpec distill, RowLengths rows, RowLengths validation) {
+        SftTokenCounts counts = rows.sftTokens();
+        int microBatch = run.train().microBatch();
+        Sampled answers = sampled(
+                run,
+                distill,
+                microBatch * (run.examples().packed() ? rows.expectedMaxLength(1) / counts.meanTokens() : 1),
+                (int) Math.round(counts.meanTokens() - counts.meanTargets()),
+                !validation.isEmpty() && validation.sftTokens().meanTargets() == 0);
+        int limit = run.data().sequenceLength();
+        int grownLength = (int) Math.min(limit, (long) length + answers.answerTokens());
+        double givenPositions = (1 - distill.onPolicy()) * microBatch * length;
+        double answerPositions = answers.answers() * answers.answerTokens();
+        double promptPositions = answers.answers() * answers.promptTokens();
+        double positions = (double) microBatch * grownLength;
+        return new Workload(
+                steps,
+                grownLength,
+                // Packed examples outgrow their rows, and are computed in passes of the micro-batch's full size.
+                run.examples().packed() ? limit : (int) Math.min(limit, (long) maxLength + distill.newTokens()),
+                validationLength,
+                validationBatches,
+                new ComputedFractions(
+                        (computed.layers() * givenPositions + promptPositions + answerPositions) / positions,
+                        (computed.head() * givenPositions + answerPositions) / positions),
+                samples,
+                answers);
     }
 
     private static boolean validates(RunSpec.Training run) {

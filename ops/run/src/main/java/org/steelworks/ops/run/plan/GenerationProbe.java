@@ -32,12 +32,17 @@ import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.vector.KernelChoice;
 import org.steelworks.gpu.vector.PackedWeights;
 import org.steelworks.gpu.vector.VectorModel;
+import org.steelworks.ops.run.finetune.Workload;
 
 /** Estimates a run's generation time by benchmarking one- and two-layer versions of its model. */
 final class GenerationProbe {
     private static final int SHORT_RUN_TOKENS = 4;
     private static final int LONG_RUN_TOKENS = 20;
     private static final int MAX_PROMPT_TOKENS = 512;
+
+    /** The time of a larger batch on a CPU is proportional to its rows. */
+    private static final int MAX_CPU_ROWS = 16;
+
     private static final long SEED = 1;
 
     private static final GenerationListener NO_OP_LISTENER = new GenerationListener() {
@@ -58,35 +63,72 @@ final class GenerationProbe {
     private GenerationProbe() {}
 
     /**
-     * Estimates the seconds for all completions of one prompt, if none ends early. The measurement takes a few seconds.
+     * The answers that are generated together.
+     *
+     * @param perMicroBatch the number of such batches in a micro-batch
      */
-    static double measure(RunSpec.Training run, BenchmarkShape shape) {
+    private record Batch(int rows, double perMicroBatch, int promptTokens, int answerTokens, Sampling sampling) {
+        static Batch of(RunSpec.Training run, Workload workload) {
+            boolean cuda = run.train().device() == TrainSpec.Device.CUDA;
+            Workload.Sampled sampled = workload.sampled();
+            if (sampled != null) {
+                int rows = (int) Math.ceil(cuda ? sampled.answers() : Math.min(MAX_CPU_ROWS, sampled.answers()));
+                double temperature = run.train().distill().orElseThrow().temperature();
+                return new Batch(
+                        rows,
+                        sampled.answers() / rows,
+                        sampled.promptTokens(),
+                        sampled.answerTokens(),
+                        new Sampling(temperature, 0, 1, 1, SEED));
+            }
+            ObjectiveSpec.Grpo grpo = run.objective().grpo();
+            // a GPU generates for all prompts of a micro-batch at once
+            int prompts = cuda ? run.train().microBatch() : 1;
+            return new Batch(
+                    prompts * grpo.completions(),
+                    (double) run.train().microBatch() / prompts,
+                    grpo.promptTokens(),
+                    grpo.newTokens(),
+                    new Sampling(grpo.temperature(), 0, grpo.topP(), 1, SEED));
+        }
+    }
+
+    /**
+     * Estimates the seconds for all answers of one micro-batch, if none ends early. The measurement takes a few seconds.
+     * Returns 0 if the run generates nothing.
+     */
+    static double measure(RunSpec.Training run, Workload workload, BenchmarkShape shape) {
+        if (!run.traits().hasRollouts()) {
+            return 0;
+        }
+        Batch batch = Batch.of(run, workload);
         try (DeviceThread device = DeviceThread.start(
                 Placement.of(run.train().device()),
                 new DeviceSettings(run.cluster().threadsPerWorker(), 1))) {
             return device.call("measure writing", () -> {
                 try (KernelLibrary library =
                         KernelLibrary.open(Placement.of(run.train().device()))) {
-                    return run.traits().rolloutTokens() * secondsPerToken(library, run, shape);
+                    return batch.perMicroBatch() * batch.answerTokens() * secondsPerToken(library, run, batch, shape);
                 }
             });
         }
     }
 
     /** Extrapolates from layers of the commonest type, and corrects that with one layer of each other type. */
-    private static double secondsPerToken(KernelLibrary library, RunSpec.Training run, BenchmarkShape shape)
-            throws IOException {
+    private static double secondsPerToken(
+            KernelLibrary library, RunSpec.Training run, Batch batch, BenchmarkShape shape) throws IOException {
         ModelSpec model = run.model().spec();
         LayerType common = LayerSamples.commonestType(model);
-        double oneLayerSeconds = secondsPerToken(library, run, common, 1, shape.smallVocab());
+        double oneLayerSeconds = secondsPerToken(library, run, batch, common, 1, shape.smallVocab());
         double perLayerSeconds =
-                Math.max(0, secondsPerToken(library, run, common, 2, shape.smallVocab()) - oneLayerSeconds);
+                Math.max(0, secondsPerToken(library, run, batch, common, 2, shape.smallVocab()) - oneLayerSeconds);
         double extraVocabSeconds =
-                Math.max(0, secondsPerToken(library, run, common, 1, shape.largeVocab()) - oneLayerSeconds);
+                Math.max(0, secondsPerToken(library, run, batch, common, 1, shape.largeVocab()) - oneLayerSeconds);
         double layerSeconds = perLayerSeconds * (model.layers() - 1);
         for (Map.Entry<LayerType, Integer> count : LayerSamples.counts(model).entrySet()) {
             if (count.getKey() != common) {
-                double extra = secondsPerToken(library, run, count.getKey(), 1, shape.smallVocab()) - oneLayerSeconds;
+                double extra =
+                        secondsPerToken(library, run, batch, count.getKey(), 1, shape.smallVocab()) - oneLayerSeconds;
                 layerSeconds += count.getValue() * Math.max(-perLayerSeconds, extra);
             }
         }
@@ -95,51 +137,46 @@ final class GenerationProbe {
         return oneLayerSeconds + layerSeconds + extraVocabSeconds * Math.max(0, vocabScale);
     }
 
-    /** Measures the seconds of one decoding step for all completions of a prompt, at half the completion length. */
+    /** Measures the seconds of one decoding step for a batch, at half the length of its answers. */
     private static double secondsPerToken(
-            KernelLibrary library, RunSpec.Training run, LayerType type, int layers, int vocab) throws IOException {
+            KernelLibrary library, RunSpec.Training run, Batch batch, LayerType type, int layers, int vocab)
+            throws IOException {
         ParameterTable table =
                 ParameterTable.of(LayerSamples.ofType(run.model().spec().base(), type, layers, vocab));
         boolean cuda = run.train().device() == TrainSpec.Device.CUDA;
         FlatVectors initial =
                 cuda ? TrainingRate.weights(table, run.train().precision()) : FlatVectors.initial(table, SEED);
-        // a GPU generates for all prompts of a micro-batch at once
-        int prompts = cuda ? run.train().microBatch() : 1;
         if (RolloutRule.usesCpuDecoder(table.spec(), run.train()) && KernelChoice.hasFma()) {
             PackedWeights packed = new PackedWeights(table, false);
             packed.fill(PackedWeights.Source.of(initial));
             packed.awaitVectorKernels();
             try (VectorModel model = new VectorModel(packed, library.threads())) {
-                return secondsPerToken(
-                        new VectorDecoder(model, 0), run.objective().grpo(), prompts);
+                return secondsPerToken(new VectorDecoder(model, 0), batch);
             }
         }
         int positions = Math.max(run.data().sequenceLength(), MAX_PROMPT_TOKENS + LONG_RUN_TOKENS);
         try (SteelDecoder decoder =
                         new SteelDecoder(library, table, run.train().precision(), Arithmetic.NEWEST, positions);
                 DeviceVectors weights = decoder.bind(initial)) {
-            return secondsPerToken(
-                    new TorchDecoder(decoder, weights, 0), run.objective().grpo(), prompts);
+            return secondsPerToken(new TorchDecoder(decoder, weights, 0), batch);
         }
     }
 
-    private static double secondsPerToken(Decoder<?> decoder, ObjectiveSpec.Grpo grpo, int prompts) {
+    private static double secondsPerToken(Decoder<?> decoder, Batch batch) {
         int maxPromptTokens = Math.min(MAX_PROMPT_TOKENS, decoder.spec().maxPositions() - LONG_RUN_TOKENS);
-        int[] prompt = new int[Math.max(1, Math.min(grpo.promptTokens() + grpo.newTokens() / 2, maxPromptTokens))];
-        int rows = prompts * grpo.completions();
-        timeGeneration(decoder, grpo, prompt, rows, LONG_RUN_TOKENS);
-        double extraSeconds = timeGeneration(decoder, grpo, prompt, rows, LONG_RUN_TOKENS)
-                - timeGeneration(decoder, grpo, prompt, rows, SHORT_RUN_TOKENS);
-        return Math.max(0, extraSeconds) / (LONG_RUN_TOKENS - SHORT_RUN_TOKENS) / prompts;
+        int[] prompt = new int[Math.max(1, Math.min(batch.promptTokens() + batch.answerTokens() / 2, maxPromptTokens))];
+        timeGeneration(decoder, batch, prompt, LONG_RUN_TOKENS);
+        double extraSeconds = timeGeneration(decoder, batch, prompt, LONG_RUN_TOKENS)
+                - timeGeneration(decoder, batch, prompt, SHORT_RUN_TOKENS);
+        return Math.max(0, extraSeconds) / (LONG_RUN_TOKENS - SHORT_RUN_TOKENS);
     }
 
-    private static double timeGeneration(
-            Decoder<?> decoder, ObjectiveSpec.Grpo grpo, int[] prompt, int rows, int tokens) {
+    private static double timeGeneration(Decoder<?> decoder, Batch batch, int[] prompt, int tokens) {
         long startNs = System.nanoTime();
-        try (BatchGenerator<?> generator = new BatchGenerator<>(decoder, rows)) {
-            Sampling sampling = new Sampling(grpo.temperature(), 0, grpo.topP(), 1, SEED);
-            for (int answer = 0; answer < rows; answer++) {
-                generator.add(prompt, new Generator.Request(tokens, sampling, Set.of()), NO_OP_LISTENER, () -> false);
+        try (BatchGenerator<?> generator = new BatchGenerator<>(decoder, batch.rows())) {
+            for (int answer = 0; answer < batch.rows(); answer++) {
+                generator.add(
+                        prompt, new Generator.Request(tokens, batch.sampling(), Set.of()), NO_OP_LISTENER, () -> false);
             }
             while (generator.activeCount() > 0) {
                 generator.advance();

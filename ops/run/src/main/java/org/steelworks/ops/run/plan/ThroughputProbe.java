@@ -68,7 +68,7 @@ public final class ThroughputProbe {
     private final BenchmarkShape shape;
     private final int concurrency;
     private Times times;
-    /** The time for all completions of one prompt; 0 unless the run generates. */
+    /** The time for all answers of one micro-batch; 0 unless the run generates. */
     private final double generationSeconds;
 
     /** Runs the measurement, which takes a few seconds and the memory of a few layers. */
@@ -90,7 +90,7 @@ public final class ThroughputProbe {
                 ? 1
                 : Math.max(1, Math.min(Math.min(workers, MAX_CONCURRENT_PROBES), maxConcurrency));
         this.times = measure(run, shape, concurrency);
-        this.generationSeconds = run.traits().hasRollouts() ? GenerationProbe.measure(run, shape) : 0;
+        this.generationSeconds = GenerationProbe.measure(run, workload, shape);
     }
 
     /** Runs the measurement for a command that starts workers afterwards. See {@link ChildTasks#beforeWorkers}. */
@@ -183,6 +183,15 @@ public final class ThroughputProbe {
         }
     }
 
+    /** The probes have no teacher, whose time follows from its FLOPs. They keep the stock kernels of a run with one. */
+    private static TrainSpec studentAlone(TrainSpec train) {
+        if (train.distill().isEmpty()) {
+            return train;
+        }
+        return train.mapDistill(distill -> null)
+                .withKernels(train.kernels() == TrainSpec.Kernels.LIBTORCH ? train.kernels() : TrainSpec.Kernels.STOCK);
+    }
+
     private static int deepProbeLayers(ModelSpec model) {
         ModelSpec layer = LayerSamples.ofType(model.base(), LayerSamples.commonestType(model), 1, 1);
         long affordableLayers =
@@ -193,7 +202,7 @@ public final class ThroughputProbe {
     private static double seconds(
             KernelLibrary library, RunSpec.Training run, BenchmarkShape shape, ModelSpec model, int leaves)
             throws IOException, InterruptedException {
-        TrainSpec train = run.train().withBatch(leaves * shape.sequences(), shape.sequences());
+        TrainSpec train = studentAlone(run.train()).withBatch(leaves * shape.sequences(), shape.sequences());
         RunSetup setup = new RunSetup(new RunId("pace"), model, train, shape.length(), "", "", 1, 0);
         SplittableRandom random = new SplittableRandom(SEED);
         int[] tokens = random.ints((long) shape.sequences() * (shape.length() + 1), 0, model.vocabSize())
@@ -246,13 +255,15 @@ public final class ThroughputProbe {
                 layout.replicas(run),
                 1 / slowdown,
                 new ThroughputPlan.Validation(workload.validationBatches(), workload.validationLength()));
-        if (run.traits().hasFrozenModel()) {
+        if (run.traits().needsReferenceModel()) {
             pace = pace.withReferencePass(train.steps());
         }
         long evenLeaves = (train.leaves() + (long) workers - 1) / workers;
         long leaves = ranks == null ? evenLeaves : ranks.maxLeaves();
-        pace = pace.withExtraLeafTime(
-                run.train().leafSequences() * generationSeconds * slowdown, evenLeaves, train.steps());
+        pace = pace.withExtraLeafTime(train.accumulate() * generationSeconds * slowdown, evenLeaves, train.steps());
+        if (workload.sampled() != null && workload.sampled().inValidation()) {
+            pace = pace.withValidationLikeTraining(train, (workload.validationBatches() + workers - 1L) / workers);
+        }
         pace = pace.withExtraStepTime((leaves - evenLeaves) * pace.leafSeconds(), train.steps());
         if (network != null && layout.machines() > 1) {
             double networkSeconds = network.addedSeconds(

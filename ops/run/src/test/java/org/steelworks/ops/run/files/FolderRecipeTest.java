@@ -50,7 +50,8 @@ class FolderRecipeTest {
                 1,
                 null,
                 null,
-                OptimizerName.ADAMW);
+                OptimizerName.ADAMW,
+                null);
     }
 
     private void writeExistingRun(String recipe, String digest, int steps) throws IOException {

@@ -112,6 +112,7 @@ class RunFilesTest {
         return stage.toCompletableFuture().get(20, TimeUnit.SECONDS);
     }
 
+    private ModelSpec teacher;
     private Replication replication = Replication.NONE;
     private List<ShardDamage> repairedShards = List.of();
 
@@ -131,7 +132,8 @@ class RunFilesTest {
                 fencingToken,
                 null,
                 null,
-                OptimizerName.ADAMW);
+                OptimizerName.ADAMW,
+                teacher);
         RunFiles files = new RunFiles(
                 run,
                 new ShardIntegrityTracker.Setup(
@@ -259,6 +261,18 @@ class RunFilesTest {
             lines.add(mapper.readTree(line));
         }
         return lines;
+    }
+
+    @Test
+    void shouldCountATeachersForwardPassInTheMfu() throws Exception {
+        teacher = MODEL;
+        RunFiles files = open(1);
+        get(files.record(List.of(withDuration(2, decision(1)))));
+        get(files.close());
+
+        // The teacher adds 2 FLOPs to the 6 of each weight in the next test.
+        assertThat(lines("metrics.jsonl").get(0).get("mfu").doubleValue())
+                .isCloseTo(30_670_848.0 * 8 / 6 * 8 / 2 / 2e9, within(1e-12));
     }
 
     @Test
