@@ -97,6 +97,12 @@ public record DataLayout(
         return files;
     }
 
+    /** Whether the rows are prompts without answers. Reads a sample of them. */
+    public boolean hasOnlyPrompts() throws IOException {
+        return content == Content.QUESTIONS
+                && new LayoutDetector(paths, fields, ColumnRoles.Purpose.TRAINING).hasOnlyPrompts();
+    }
+
     /** Whether the answers are classes or sets of classes. */
     public boolean hasClasses() {
         return answer.filter(AnswerColumn::isClass).isPresent();

@@ -92,7 +92,29 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
     public static ExampleSplit write(
             DataLayout layout, List<Path> validation, RunKind kind, AnswerKeyRule reward, Path folder)
             throws IOException {
-        if (!kind.readsPromptsOnly() && layout.missingLabels().isPresent()) {
+        return write(layout, layout.spec(), validation, kind, reward, folder);
+    }
+
+    /** Like {@link #write}, for SFT in which the student samples every answer. Rows then need no answers. */
+    public static ExampleSplit writeWithBarePrompts(DataLayout layout, List<Path> validation, Path folder)
+            throws IOException {
+        ExamplesSpec spec = layout.spec().withOnPolicy(new ExamplesSpec.OnPolicy(1, 1));
+        return write(layout, spec, validation, RunKind.SFT, AnswerKeyRule.NONE, folder);
+    }
+
+    private static boolean needsAnswers(ExamplesSpec spec, RunKind kind) {
+        return !kind.readsPromptsOnly() && !spec.takesBarePrompts();
+    }
+
+    private static ExampleSplit write(
+            DataLayout layout,
+            ExamplesSpec spec,
+            List<Path> validation,
+            RunKind kind,
+            AnswerKeyRule reward,
+            Path folder)
+            throws IOException {
+        if (needsAnswers(spec, kind) && layout.missingLabels().isPresent()) {
             throw new IllegalArgumentException(
                     layout.missingLabels().get()
                             + ": give labelled rows, name another column with --answer, or train on the texts with --text-field");
@@ -105,9 +127,9 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                 StandardOpenOption.WRITE,
                 StandardOpenOption.DELETE_ON_CLOSE)) {
             LabelSpellings spellings = new LabelSpellings();
-            RowCollector collector = new RowCollector(
-                    layout.spec(), kind, reward, file, layout.hasClasses() ? spellings::add : answer -> {});
-            collector.read(ExampleFiles.train(layout.spec()));
+            RowCollector collector =
+                    new RowCollector(spec, kind, reward, file, layout.hasClasses() ? spellings::add : answer -> {});
+            collector.read(ExampleFiles.train(spec));
             collector.requireValidRows(
                     "rows are not valid examples: fix them, or name the columns with --prompt and --answer.");
             List<String> report = collector.report(layout);
@@ -281,8 +303,12 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
 
         /** Reads the user's held-out files, and adds their lines to the report. */
         HoldOutRule.Splits holdOut(DataLayout validation, List<String> report) throws IOException {
-            RowCollector heldOut =
-                    new RowCollector(validation.spec(), kind, reader.referenceAnswerRule(), spool, onAnswer);
+            RowCollector heldOut = new RowCollector(
+                    validation.spec().withOnPolicy(spec.onPolicy()),
+                    kind,
+                    reader.referenceAnswerRule(),
+                    spool,
+                    onAnswer);
             heldOut.read(ExampleFiles.validation(
                     spec.withSources(List.of(), validation.spec().train())));
             heldOut.requireValidRows("rows of --validation are not valid examples: give them the columns of --data.");
@@ -325,7 +351,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                         + " to train on and to hold some out: give at least " + HoldOutRule.MIN_EXAMPLES
                         + ", and preferably 100 or more");
             }
-            if (answers.size() == 1 && !kind.readsPromptsOnly()) {
+            if (answers.size() == 1 && needsAnswers(spec, kind)) {
                 String answer = answers.iterator().next();
                 throw new IllegalArgumentException("every example has the answer \""
                         + InputReport.escapeControlCharacters(

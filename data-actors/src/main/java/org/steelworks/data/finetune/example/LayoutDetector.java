@@ -44,12 +44,18 @@ final class LayoutDetector {
 
     private final DataLayout given;
     private final ColumnRoles.Purpose purpose;
-    private final RowSample sample = new RowSample();
+    private final RowSample sample;
 
     /** The kind of the valid rows in the sample, and the fields that they use. */
     private record Trial(Optional<DataLayout.Content> content, Map<String, Use> uses) {}
 
     LayoutDetector(List<Path> paths, Map<FieldRole, String> userColumns, ColumnRoles.Purpose purpose) {
+        this(paths, userColumns, purpose, new RowSample());
+    }
+
+    private LayoutDetector(
+            List<Path> paths, Map<FieldRole, String> userColumns, ColumnRoles.Purpose purpose, RowSample sample) {
+        this.sample = sample;
         this.given = new DataLayout(paths, DataLayout.Content.QUESTIONS, userColumns);
         this.purpose = purpose;
     }
@@ -86,6 +92,18 @@ final class LayoutDetector {
                 roles.fields(),
                 roles.describe(chosen.uses()),
                 roles.answerColumn());
+    }
+
+    /** Whether most sampled rows are valid as prompts, but not as examples with answers. */
+    boolean hasOnlyPrompts() throws IOException {
+        for (Path file : given.files()) {
+            addToSample(file);
+        }
+        return trial(given.fields()).content().isEmpty()
+                && new LayoutDetector(given.paths(), given.fields(), ColumnRoles.Purpose.REWARD, sample)
+                        .trial(given.fields())
+                        .content()
+                        .isPresent();
     }
 
     /** A folder's {@code .txt} files count as documents, which would lose the labels of tab-separated ones. */

@@ -58,7 +58,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Fine-tune a model on your own file without a recipe, and compare it with the original on held-out data.",
             "Questions with answers and conversations lead to SFT, preference pairs to DPO, plain documents to"
-                    + " continued pretraining, and --reward to GRPO. DIR gets recipe.yaml with every choice, the run,"
+                    + " continued pretraining, --reward to GRPO, and --teacher to distillation."
+                    + " DIR gets recipe.yaml with every choice, the run,"
                     + " and the exported model. With --cluster, the recipe is submitted instead."
                     + " Without that option, this machine trains, even if STEEL_CLUSTER is set."
         },
@@ -131,6 +132,13 @@ public final class FinetuneCommand implements Callable<Integer> {
     private String reward;
 
     @Option(
+            names = "--teacher",
+            paramLabel = "TEACHER",
+            description = "Distil this model into MODEL: a hub name, a model folder or a run with the same tokenizer."
+                    + " The data may then be prompts without answers.")
+    private Path teacher;
+
+    @Option(
             names = "--set",
             paramLabel = "a.b=c",
             description = "Replace a choice with a recipe key, such as train.seed=1; may be repeated.")
@@ -174,7 +182,7 @@ public final class FinetuneCommand implements Callable<Integer> {
 
     private int preview() throws Exception {
         Request request = request();
-        requireInputs(request);
+        requireInputs();
         Finetune.preview(request, training.overrides(), new CommandConsole(spec));
         return 0;
     }
@@ -193,7 +201,7 @@ public final class FinetuneCommand implements Callable<Integer> {
                 LocalDevices.gpus(Optional.of(originalDevice), console::println);
             }
         } else {
-            requireInputs(request);
+            requireInputs();
             if (resume) {
                 LocalTraining.sayNothingToResume(spec, out);
             }
@@ -234,7 +242,10 @@ public final class FinetuneCommand implements Callable<Integer> {
             throw new IllegalArgumentException("--minutes is " + minutes + ": give a number above 0");
         }
 
-        boolean onHub = HubName.parseUnlessLocal(model.toString(), Path.of("")).isPresent();
+        if (teacher != null && reward != null) {
+            throw new IllegalArgumentException(
+                    "--teacher and --reward exclude each other: distil first, and then fine-tune the result with --reward");
+        }
         FinetuneRule.Method method = lora ? FinetuneRule.Method.LORA : FinetuneRule.Method.AUTO;
         List<String> settings = new ArrayList<>(overrides);
         if (thinking.mode() != Thinking.AUTO) {
@@ -245,7 +256,7 @@ public final class FinetuneCommand implements Callable<Integer> {
             settings.add(Request.THINKING_OVERRIDE_PREFIX + thinking.mode().key());
         }
         return new Request(
-                (onHub ? model : absolute(model)).toString(),
+                modelName(model),
                 data.stream().map(FinetuneCommand::absolute).distinct().toList(),
                 validation.stream().map(FinetuneCommand::absolute).distinct().toList(),
                 textField == null ? columns.byRole() : DataLayout.documentsIn(textField),
@@ -255,7 +266,14 @@ public final class FinetuneCommand implements Callable<Integer> {
                 settings,
                 formatOptions
                         .withDefaults(TextFileOptions.DEFAULT)
-                        .withField(textField == null ? TextField.TEXT : new TextField(textField)));
+                        .withField(textField == null ? TextField.TEXT : new TextField(textField)),
+                teacher == null ? "" : modelName(teacher));
+    }
+
+    /** Returns a hub name unchanged, and a path in absolute form. */
+    private static String modelName(Path model) {
+        boolean onHub = HubName.parseUnlessLocal(model.toString(), Path.of("")).isPresent();
+        return (onHub ? model : absolute(model)).toString();
     }
 
     /**
@@ -299,12 +317,19 @@ public final class FinetuneCommand implements Callable<Integer> {
         }
     }
 
-    private void requireInputs(Request request) throws IOException {
+    private void requireInputs() throws IOException {
         requireExisting(data, "--data");
         requireExisting(validation, "--validation");
-        HubArguments.resolveToLocal(spec, model, HubPart.CONFIG);
-        if (Path.of(request.model()).isAbsolute()) {
-            ModelFolder.open(StepName.folderOf(model)).close();
+        requireModel(model);
+        if (teacher != null) {
+            requireModel(teacher);
+        }
+    }
+
+    private void requireModel(Path name) throws IOException {
+        HubArguments.resolveToLocal(spec, name, HubPart.CONFIG);
+        if (Path.of(modelName(name)).isAbsolute()) {
+            ModelFolder.open(StepName.folderOf(name)).close();
         }
     }
 

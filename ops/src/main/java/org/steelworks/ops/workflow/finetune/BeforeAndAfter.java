@@ -7,39 +7,90 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import org.steelworks.core.spec.Keyed;
+import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.ops.workflow.text.DisplayWidth;
 
 /**
- * Compares the starting model with the fine-tuned one on the held-out data.
+ * Compares the starting model with the fine-tuned one, and with its teacher, on the held-out data.
  *
- * @param usesReward whether the scores are mean rewards rather than losses
  * @param scoreBefore NaN if the run has no validation
  */
 record BeforeAndAfter(
-        boolean usesReward,
+        Score score,
         double scoreBefore,
         double scoreAfter,
         List<ExampleSplit.Question> questions,
         HeldOutAnswers before,
-        HeldOutAnswers after) {
+        HeldOutAnswers after,
+        Optional<HeldOutAnswers> teacher) {
     private static final int TEXT_COLUMNS = 200;
 
-    /** Takes the scores from the validations before training and at the exported step. */
+    enum Score implements Keyed {
+        LOSS,
+        REWARD,
+        /** From the teacher, on the student's own answers to prompts that have no given ones. */
+        DIVERGENCE
+    }
+
+    /**
+     * Takes the scores from the validations before training and at the exported step. With a teacher, the losses come
+     * from the rows on which all three models were measured.
+     */
     static BeforeAndAfter of(
             BestStep best,
-            boolean usesReward,
+            RunSpec.Training run,
             List<ExampleSplit.Question> questions,
             HeldOutAnswers before,
-            HeldOutAnswers after) {
-        return new BeforeAndAfter(usesReward, best.scoreBefore(), best.score(), questions, before, after);
+            HeldOutAnswers after,
+            Optional<HeldOutAnswers> teacher) {
+        if (before.loss() != null) {
+            return new BeforeAndAfter(
+                    Score.LOSS, before.loss().mean(), after.loss().mean(), questions, before, after, teacher);
+        }
+        Score unrewarded = run.traits().hasRollouts() ? Score.DIVERGENCE : Score.LOSS;
+        Score score = run.kind().hasRewards() ? Score.REWARD : unrewarded;
+        return new BeforeAndAfter(score, best.scoreBefore(), best.score(), questions, before, after, teacher);
     }
 
     boolean isWorse() {
-        return (usesReward ? scoreAfter < scoreBefore : scoreAfter > scoreBefore)
+        return (score == Score.REWARD ? scoreAfter < scoreBefore : scoreAfter > scoreBefore)
                 || (before.scored() && after.exactMatches(questions) < before.exactMatches(questions));
+    }
+
+    /** A teacher does not diverge from itself. */
+    private Optional<Double> teacherScore() {
+        return teacher.flatMap(answers -> score == Score.DIVERGENCE
+                ? Optional.of(0.0)
+                : Optional.ofNullable(answers.loss()).map(HeldOutLoss::mean));
+    }
+
+    private boolean isTeacherWorseThan(double studentScore) {
+        return score == Score.LOSS
+                && teacherScore().filter(loss -> loss > studentScore).isPresent();
+    }
+
+    /** Explains the teacher's column, and says if the teacher is worse than the student. */
+    Optional<String> teacherVerdict() {
+        if (teacher.isEmpty()) {
+            return Optional.of("The teacher is too large to answer the held-out questions on this machine.");
+        }
+        if (score == Score.DIVERGENCE) {
+            return Optional.of("The divergence from the teacher is measured on the student's answers. Without expected"
+                    + " answers, the report cannot tell which model is better.");
+        }
+        if (isTeacherWorseThan(scoreBefore)) {
+            return Optional.of("The teacher is worse than the student was before training, by its held-out loss. Use a"
+                    + " better teacher, or fine-tune this one on your data first.");
+        }
+        return isTeacherWorseThan(scoreAfter)
+                ? Optional.of("The teacher is worse than the trained student, by its held-out loss. Training without"
+                        + " --teacher may do better.")
+                : Optional.empty();
     }
 
     List<String> lines() {
@@ -55,41 +106,58 @@ record BeforeAndAfter(
             }
             lines.add("  before:   " + displayAnswer(before.answers().get(i).text()));
             lines.add("  after:    " + displayAnswer(after.answers().get(i).text()));
+            if (teacher.isPresent()) {
+                lines.add("  teacher:  "
+                        + displayAnswer(teacher.get().answers().get(i).text()));
+            }
             lines.add("");
         }
-        lines.add(row("Held-out data", "before", "after"));
+        lines.add(row("Held-out data", "before", "after", teacher.map(answers -> "teacher")));
         if (!Double.isNaN(scoreBefore)) {
-            lines.add(row(usesReward ? "  reward" : "  loss", decimal(scoreBefore), decimal(scoreAfter)));
+            lines.add(row(
+                    "  " + score.key(),
+                    decimal(scoreBefore),
+                    decimal(scoreAfter),
+                    teacherScore().map(BeforeAndAfter::decimal)));
         }
         if (before.scored()) {
             String totalSuffix = " of " + before.answers().size();
             lines.add(row(
                     "  exact matches",
                     before.exactMatches(questions) + totalSuffix,
-                    after.exactMatches(questions) + totalSuffix));
+                    after.exactMatches(questions) + totalSuffix,
+                    teacher.map(answers -> answers.exactMatches(questions) + totalSuffix)));
         }
         return lines;
     }
 
     ObjectNode json() {
         ObjectNode summary = JSON.createObjectNode();
-        String score = usesReward ? "reward" : "loss";
         if (!Double.isNaN(scoreBefore)) {
-            summary.put(score + "_before", scoreBefore).put(score + "_after", scoreAfter);
+            summary.put(score.key() + "_before", scoreBefore).put(score.key() + "_after", scoreAfter);
+            teacherScore().ifPresent(value -> summary.put(score.key() + "_teacher", value));
         }
         if (before.scored()) {
             summary.put("exact_before", before.exactMatches(questions))
                     .put("exact_after", after.exactMatches(questions));
+            teacher.ifPresent(answers -> summary.put("exact_teacher", answers.exactMatches(questions)));
+        }
+        if (score == Score.LOSS && teacherScore().isPresent()) {
+            summary.put("teacher_worse_before", isTeacherWorseThan(scoreBefore))
+                    .put("teacher_worse_after", isTeacherWorseThan(scoreAfter));
         }
         ArrayNode answers = summary.put("worse", isWorse()).putArray("answers");
         for (int i = 0; i < before.answers().size(); i++) {
             ExampleSplit.Question question =
                     questions.get(before.answers().get(i).question());
-            answers.addObject()
+            ObjectNode answer = answers.addObject()
                     .put("prompt", prompt(question))
                     .put("expected", question.answer())
                     .put("before", before.answers().get(i).text())
                     .put("after", after.answers().get(i).text());
+            if (teacher.isPresent()) {
+                answer.put("teacher", teacher.get().answers().get(i).text());
+            }
         }
         return summary;
     }
@@ -117,7 +185,9 @@ record BeforeAndAfter(
         return String.format(Locale.ROOT, "%.3f", value);
     }
 
-    static String row(String name, String before, String after) {
-        return String.format(Locale.ROOT, "%-16s %12s %12s", name, before, after);
+    static String row(String name, String before, String after, Optional<String> teacher) {
+        return String.format(Locale.ROOT, "%-16s %12s %12s", name, before, after)
+                + teacher.map(value -> String.format(Locale.ROOT, " %12s", value))
+                        .orElse("");
     }
 }

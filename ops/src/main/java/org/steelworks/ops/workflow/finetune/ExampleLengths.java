@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExamplePreview;
@@ -39,14 +40,7 @@ record ExampleLengths(
     }
 
     private static ExampleLengths measure(RunSpec.Training run, boolean mustBeTrainable) throws IOException {
-        RowsRequest limited = TuningExamples.request(run);
-        RowsRequest request = new RowsRequest(
-                limited.examples(),
-                unlimited(limited.objective()),
-                UNLIMITED,
-                limited.tokenizer(),
-                limited.modelTemplate(),
-                limited.referenceAnswerRule());
+        RowsRequest request = unlimited(run, run.examples());
         List<Integer> lengths = new ArrayList<>();
         IntSummaryStatistics answers = new IntSummaryStatistics();
         List<String> first = new ArrayList<>();
@@ -76,6 +70,18 @@ record ExampleLengths(
         }
         Collections.sort(lengths);
         return new ExampleLengths(lengths, answers.getAverage(), counts.sharedPrefix(), first);
+    }
+
+    /** Returns the request that encodes examples as a run does, but at any length. */
+    static RowsRequest unlimited(RunSpec.Training run, ExamplesSpec examples) throws IOException {
+        RowsRequest limited = TuningExamples.request(run);
+        return new RowsRequest(
+                examples,
+                unlimited(limited.objective()),
+                UNLIMITED,
+                limited.tokenizer(),
+                limited.modelTemplate(),
+                limited.referenceAnswerRule());
     }
 
     double mean() {

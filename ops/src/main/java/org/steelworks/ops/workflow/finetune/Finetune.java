@@ -38,6 +38,7 @@ public final class Finetune {
     /** The starting model's answers, or null until {@link #beforeTraining}. */
     private HeldOutAnswers before;
 
+    private Optional<HeldOutAnswers> teacher = Optional.empty();
     private List<String> resumeOverrides = List.of();
 
     /** @param workerSettings the recipe overrides derived from {@code --workers} and {@code --threads} */
@@ -138,14 +139,15 @@ public final class Finetune {
         }
     }
 
-    /** Downloads the model, lets it answer the held-out questions, and returns the recipe to train. */
+    /** Downloads the models, lets them answer the held-out questions, and returns the recipe to train. */
     public Recipe beforeTraining() throws IOException, InterruptedException {
         steps().completeChange();
         Recipe recipe = readRecipe();
         console.download(recipe);
         RunSpec.Training run = recipe.training();
-        before = new HeldOutQuestions(folder, run)
-                .initialAnswers(console, LocalDevices.forInference(run), request.seconds());
+        HeldOutQuestions questions = new HeldOutQuestions(folder, run);
+        before = questions.initialAnswers(console, LocalDevices.forInference(run), request.seconds());
+        teacher = questions.teacherAnswers(console, LocalDevices.forInference(run), before);
         return recipe;
     }
 
@@ -177,7 +179,7 @@ public final class Finetune {
         List<ExampleSplit.Question> questions = new HeldOutQuestions(folder, run).read();
         HeldOutAnswers after = before.generateAfterTraining(folder.model(), run, questions);
         FinetuneReport report = new FinetuneReport(
-                run, best, BeforeAndAfter.of(best, run.kind().hasRewards(), questions, before, after));
+                run, best, BeforeAndAfter.of(best, run, questions, before, after, teacher), request.teacher());
         OutputFolder.publish(folder.summary(), report.json().toPrettyString() + "\n");
         return report;
     }

@@ -1,6 +1,7 @@
 package org.steelworks.ops.workflow.finetune;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,19 +19,26 @@ public final class FinetuneReport {
     private final BestStep best;
     private final BeforeAndAfter result;
     private final TaskReport task;
+    private final String teacherName;
 
-    FinetuneReport(RunSpec.Training run, BestStep best, BeforeAndAfter result) throws IOException {
+    /** @param teacherName the teacher as the user named it */
+    FinetuneReport(RunSpec.Training run, BestStep best, BeforeAndAfter result, String teacherName) throws IOException {
+        this.teacherName = teacherName;
         this.run = run;
         this.best = best;
         this.result = result;
-        this.task = TaskReport.of(run, result.questions(), result.before(), result.after());
+        this.task = TaskReport.of(run, result.questions(), result.before(), result.after(), result.teacher());
     }
 
     JsonNode json() {
-        return task.json()
-                .put("step", best.step())
-                .put("steps", best.lastStep())
-                .setAll(result.json());
+        ObjectNode summary = task.json().put("step", best.step()).put("steps", best.lastStep());
+        run.train().distill().ifPresent(distill -> summary.putObject("distill")
+                .put("teacher", teacherName)
+                .put("weight", distill.weight())
+                .put("beta", distill.beta())
+                .put("temperature", distill.temperature())
+                .put("on_policy", distill.onPolicy()));
+        return summary.setAll(result.json());
     }
 
     /**
@@ -44,6 +52,9 @@ public final class FinetuneReport {
         lines.addAll(result.lines());
         lines.addAll(task.lines());
         lines.add("");
+        if (run.traits().hasTeacher()) {
+            result.teacherVerdict().ifPresent(lines::add);
+        }
         lines.add("The model is in " + out.resolve("model") + ", and all measured answers are in "
                 + out.resolve("summary.json") + ".");
         lines.add("It is step " + best.step() + " of " + best.lastStep()

@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
@@ -92,6 +93,8 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
      * @param answerTokens the mean answer length
      * @param sharedPrefix the number of leading tokens that all examples have in common
      * @param heldOutLengths the token counts of the held-out examples, ascending; empty for documents
+     * @param sampled whether the student samples answers for a teacher. The lengths then include those answers
+     * @param packable whether a row may hold several examples
      */
     record Data(
             RunKind kind,
@@ -100,9 +103,49 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
             List<Integer> lengths,
             double answerTokens,
             int sharedPrefix,
-            List<Integer> heldOutLengths) {
+            List<Integer> heldOutLengths,
+            boolean sampled,
+            boolean packable) {
+        Data(
+                RunKind kind,
+                long examples,
+                long heldOut,
+                List<Integer> lengths,
+                double answerTokens,
+                int sharedPrefix,
+                List<Integer> heldOutLengths) {
+            this(kind, examples, heldOut, lengths, answerTokens, sharedPrefix, heldOutLengths, false, true);
+        }
+
         Data(RunKind kind, long examples, long heldOut, List<Integer> lengths, double answerTokens) {
             this(kind, examples, heldOut, lengths, answerTokens, 0, List.of());
+        }
+
+        boolean hasShortAnswers() {
+            return kind.imitatesAnswers() && answerTokens <= SHORT_ANSWER_TOKENS;
+        }
+
+        Data withoutPacking() {
+            return new Data(
+                    kind, examples, heldOut, lengths, answerTokens, sharedPrefix, heldOutLengths, sampled, false);
+        }
+
+        /** Gives each example room for a sampled answer in place of its own, as far as the context allows. */
+        Data withSampledAnswers(int newTokens, int contextLength) {
+            int extra = Math.max(1, newTokens - (int) answerTokens);
+            UnaryOperator<List<Integer>> grow = given -> given.stream()
+                    .map(length -> Math.max(length + 1, Math.min(contextLength, length + extra)))
+                    .toList();
+            return new Data(
+                    kind,
+                    examples,
+                    heldOut,
+                    grow.apply(lengths),
+                    newTokens,
+                    sharedPrefix,
+                    grow.apply(heldOutLengths),
+                    true,
+                    false);
         }
 
         int lengthQuantile(double quantile) {
@@ -265,7 +308,7 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
 
     ValidationPlan validation(StepConfig shape, double stepSeconds, double checkpointSeconds, double budgetSeconds) {
         // The time of validating on an example, relative to training on it.
-        double costRatio = data.kind().hasRewards() ? 0.1 : 0.4;
+        double costRatio = data.kind().hasRewards() ? 0.1 : data.sampled() ? 1 : 0.4;
         double batchShare = (double) shape.microBatch() / shape.rows();
         return ValidationPlan.of(
                 budgetSeconds,
@@ -344,11 +387,11 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
 
     /** Limits the epochs, so that the model does not memorize the examples. */
     private int maxEpochs() {
+        if (data.sampled()) {
+            return FinetuneDefaults.GRPO_EPOCHS;
+        }
         return switch (data.kind()) {
-            case SFT ->
-                data.answerTokens() <= SHORT_ANSWER_TOKENS
-                        ? FinetuneDefaults.SHORT_ANSWER_EPOCHS
-                        : FinetuneDefaults.SFT_EPOCHS;
+            case SFT -> data.hasShortAnswers() ? FinetuneDefaults.SHORT_ANSWER_EPOCHS : FinetuneDefaults.SFT_EPOCHS;
             case DPO -> FinetuneDefaults.DPO_EPOCHS;
             case GRPO -> FinetuneDefaults.GRPO_EPOCHS;
             default -> FinetuneDefaults.DOCUMENT_EPOCHS;
@@ -371,7 +414,7 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
     }
 
     private StepConfig shape(boolean lora, int batchSize, int microBatchTokens, boolean activationCheckpointing) {
-        boolean packed = data.kind().imitatesAnswers() && model.dense();
+        boolean packed = data.kind().imitatesAnswers() && model.dense() && data.packable();
         int length = maxLength();
         int rows = batchSize;
         if (packed) {

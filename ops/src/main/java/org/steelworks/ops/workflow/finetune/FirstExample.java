@@ -22,6 +22,10 @@ final class FirstExample {
                 measured.firstExample());
     }
 
+    static List<String> ofPrompts(ExampleLengths measured) {
+        return lines("The first prompt as the model will see it:", measured.firstExample());
+    }
+
     static List<String> ofDocuments(DocumentSplit split) throws IOException {
         try (BufferedReader documents = Files.newBufferedReader(split.folder().resolve(ExampleSplit.TRAIN))) {
             return lines(

@@ -47,23 +47,35 @@ final class GpuStepTimeEstimate {
         boolean mixedPrecision = train.precision() == TrainSpec.Precision.BF16_MIXED;
         double rows = workload.computed().layers() * train.microBatch() * traits.sequencesPerSample();
         boolean general = model.needsGeneralBlock(workload.length());
-        int deltaLayers = LayerSamples.counts(model).getOrDefault(LayerType.LINEAR_ATTENTION, 0);
-        double forwardBackwardSeconds = Math.max(
-                model.layers() * TRAINING_LAYER_SECONDS * (general ? GENERAL_BLOCK_FACTOR : 1)
-                        + deltaLayers * rows * workload.length() * DELTA_RULE_SECONDS_PER_TOKEN,
-                rows * FlopCount.ofSequence(model, workload.length()) / (mixedPrecision ? BF16_FLOPS : FP32_FLOPS));
-        int extraForwardPasses = (train.recomputeLayers() > 0 ? 1 : 0) + (traits.hasFrozenModel() ? 1 : 0);
-        double microBatchSeconds = forwardBackwardSeconds * (1 + extraForwardPasses / 2.0);
+        double forwardBackwardSeconds = passSeconds(model, rows, workload.length(), mixedPrecision);
+        double microBatchSeconds = forwardBackwardSeconds * (train.recomputeLayers() > 0 ? 1.5 : 1);
+        if (traits.hasFrozenModel()) {
+            microBatchSeconds += train.distill()
+                    .map(distill -> FlopCount.FORWARD_FRACTION
+                            * passSeconds(distill.teacher(), rows, workload.length(), mixedPrecision))
+                    .orElse(forwardBackwardSeconds / 2);
+        }
         if (traits.hasRollouts()) {
             double weightBytes = (double) table.base().elements() * (mixedPrecision ? Short.BYTES : Float.BYTES);
             double sequences = (double) train.microBatch() * traits.sequencesPerSample();
             double layerSeconds = DECODING_LAYER_SECONDS + (general ? sequences * DECODING_SEQUENCE_SECONDS : 0);
-            microBatchSeconds += traits.rolloutTokens()
+            microBatchSeconds += (workload.sampled() == null
+                            ? traits.rolloutTokens()
+                            : workload.sampled().answerTokens())
                     * Math.max(model.layers() * layerSeconds, weightBytes / MEMORY_BYTES_PER_SECOND);
         }
         double microBatches = Math.ceil((double) train.leaves() / workers) * train.accumulate();
         return microBatches * microBatchSeconds
                 + table.elements() * UPDATE_SECONDS_PER_PARAMETER
                 + COORDINATION_SECONDS;
+    }
+
+    /** The time of a forward and backward pass. */
+    private static double passSeconds(ModelSpec model, double rows, int length, boolean mixedPrecision) {
+        int deltaLayers = LayerSamples.counts(model).getOrDefault(LayerType.LINEAR_ATTENTION, 0);
+        return Math.max(
+                model.layers() * TRAINING_LAYER_SECONDS * (model.needsGeneralBlock(length) ? GENERAL_BLOCK_FACTOR : 1)
+                        + deltaLayers * rows * length * DELTA_RULE_SECONDS_PER_TOKEN,
+                rows * FlopCount.ofSequence(model, length) / (mixedPrecision ? BF16_FLOPS : FP32_FLOPS));
     }
 }

@@ -7,6 +7,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.model.CudaSupportRule;
+import org.steelworks.gpu.plan.DistillPlan;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.plan.MemoryPlan;
 import org.steelworks.gpu.tensor.Placement;
@@ -55,11 +56,10 @@ record Hardware(
         MemoryPlan plan = WorkerNeeds.of(
                         run, workerCount, length, hasGpus() ? gpus.get(0).freeBytes() : 0)
                 .host();
-        // the workers of a machine share the starting weights
+        // the workers of a machine share the starting weights and the teacher
         return NODE_BYTES
-                + plan.reference()
-                + (local ? workerCount : Math.min(workerCount, maxWorkersPerMachine))
-                        * (plan.total() - plan.reference());
+                + plan.shared()
+                + (local ? workerCount : Math.min(workerCount, maxWorkersPerMachine)) * (plan.total() - plan.shared());
     }
 
     /** Returns the memory shortage of a run with {@code workerCount} workers, or empty if it fits. */
@@ -67,11 +67,22 @@ record Hardware(
         for (GpuBudget gpu : gpus.subList(0, Math.min(workerCount, gpus.size()))) {
             long needed = WorkerNeeds.onGpu(run, run.data().sequenceLength()).bytesWithMargin();
             if (needed > gpu.usableBytes()) {
-                return Optional.of(MemoryShortage.onGpu(needed, gpu));
+                return Optional.of(MemoryShortage.onGpu(needed, gpu).withTeacher(DistillPlan.weightBytes(run.train())));
             }
         }
         return MemoryShortage.onHost(
-                hostBytes(run, workerCount), memoryBytes, local ? "this machine" : "the cluster's smallest machine");
+                        hostBytes(run, workerCount),
+                        memoryBytes,
+                        local ? "this machine" : "the cluster's smallest machine")
+                .map(shortage -> shortage.withTeacher(hasGpus() ? 0 : DistillPlan.weightBytes(run.train())));
+    }
+
+    /** Returns why the GPUs cannot compute a run's model or its teacher. */
+    Optional<String> gpuRefusal(RunSpec.Training run, TrainSpec.Precision precision) {
+        return gpuRefusal(run.model().spec(), precision).or(() -> run.train()
+                .distill()
+                .flatMap(distill -> gpuRefusal(distill.teacher(), precision))
+                .map(reason -> "the teacher: " + reason));
     }
 
     Optional<String> gpuRefusal(ModelSpec model, TrainSpec.Precision precision) {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunKind;
@@ -43,6 +44,7 @@ import org.steelworks.text.chat.template.value.RefusedConversation;
  * @param chrF the score of free-text SFT answers, and otherwise null
  * @param pairs for DPO, the likelihoods of the scored pairs by their index among the held-out pairs
  * @param tags the model's reasoning tags
+ * @param loss null unless the run has a teacher and held-out answers or documents
  */
 record HeldOutAnswers(
         boolean scored,
@@ -51,13 +53,15 @@ record HeldOutAnswers(
         List<String> classes,
         Double chrF,
         Map<Integer, PairLikelihood> pairs,
-        ReasoningTags tags) {
+        ReasoningTags tags,
+        HeldOutLoss loss) {
     /** The number of answers to show. They are generated even if the time is up. */
     static final int DISPLAY_COUNT = 3;
 
     static final int BATCH_SIZE = 8;
     private static final int SHORT_ANSWER_TOKENS = 64;
     private static final int GRPO_MAX_TOKENS = 256;
+    private static final int SAMPLED_MAX_TOKENS = 128;
 
     /** The minimum token budget for reasoning, which applies even if the expected answers contain none. */
     private static final int MIN_REASONING_TOKENS = 512;
@@ -93,21 +97,32 @@ record HeldOutAnswers(
                 model.usePlainFormat();
             }
             ReasoningTags tags = model.tokenizer().reasoningTags();
+            boolean hasAnswers =
+                    questions.stream().anyMatch(question -> !question.answer().isEmpty());
+            boolean hasReferences =
+                    kind.imitatesAnswers() && (hasAnswers || !run.examples().takesBarePrompts());
+            Predicate<ExampleSplit.Question> lacksReference = question -> hasReferences
+                    && run.examples().takesBarePrompts()
+                    && question.answer().isEmpty();
+            HeldOutLoss loss = HeldOutScoring.loss(model, run, seconds);
             List<Integer> lengths = new ArrayList<>();
             for (ExampleSplit.Question question : questions) {
-                lengths.add(model.tokenizer().encodeLiterally(FinalAnswer.of(question.answer(), tags)).length);
+                if (!lacksReference.test(question)) {
+                    lengths.add(model.tokenizer().encodeLiterally(FinalAnswer.of(question.answer(), tags)).length);
+                }
             }
             Collections.sort(lengths);
-            boolean scored = kind.imitatesAnswers()
-                    && !lengths.isEmpty()
-                    && lengths.get(lengths.size() / 2) <= SHORT_ANSWER_TOKENS;
-            int defaultMaxTokens = kind.hasRewards() ? GRPO_MAX_TOKENS : SHORT_ANSWER_TOKENS;
+            boolean scored =
+                    hasReferences && !lengths.isEmpty() && lengths.get(lengths.size() / 2) <= SHORT_ANSWER_TOKENS;
+            int defaultMaxTokens = kind.hasRewards()
+                    ? GRPO_MAX_TOKENS
+                    : run.traits().hasRollouts() ? SAMPLED_MAX_TOKENS : SHORT_ANSWER_TOKENS;
             int maxTokens = scored
                     ? Math.min(4 * SHORT_ANSWER_TOKENS, lengths.get(lengths.size() - 1)) + SPARE_TOKENS
                     : defaultMaxTokens;
             List<Integer> usable = new ArrayList<>();
             for (int i = 0; i < questions.size(); i++) {
-                if (fitsContext(model, kind, questions.get(i))) {
+                if (!lacksReference.test(questions.get(i)) && fitsContext(model, run, questions.get(i))) {
                     usable.add(i);
                 }
             }
@@ -119,20 +134,22 @@ record HeldOutAnswers(
                         classes,
                         null,
                         Map.of(),
-                        tags);
+                        tags,
+                        loss);
             }
             int count = Math.min(
                     usable.size(),
-                    kind.imitatesAnswers() ? Integer.MAX_VALUE : kind.hasRewards() ? BATCH_SIZE : DISPLAY_COUNT);
+                    hasReferences ? Integer.MAX_VALUE : run.traits().hasRollouts() ? BATCH_SIZE : DISPLAY_COUNT);
             List<Answer> answers = generate(model, kind, questions, usable.subList(0, count), maxTokens, seconds);
             return new HeldOutAnswers(
                     scored,
                     maxTokens,
                     answers,
                     classes,
-                    kind.imitatesAnswers() ? HeldOutScoring.chrF(model, questions, answers, maxTokens) : null,
+                    hasReferences ? HeldOutScoring.chrF(model, questions, answers, maxTokens) : null,
                     HeldOutScoring.pairs(model, run, index -> true, seconds),
-                    tags);
+                    tags,
+                    loss);
         }
     }
 
@@ -140,21 +157,38 @@ record HeldOutAnswers(
     HeldOutAnswers generateAfterTraining(Path path, RunSpec.Training run, List<ExampleSplit.Question> questions)
             throws IOException, InterruptedException {
         try (LanguageModel model = load(path, run, LocalDevices.forInference(run))) {
-            List<Integer> questionIndexes =
-                    answers.stream().map(Answer::question).toList();
-            double seconds = Double.POSITIVE_INFINITY;
-            List<Answer> trained = classes.isEmpty()
-                    ? generate(model, run.kind(), questions, questionIndexes, maxTokens, seconds)
-                    : HeldOutScoring.classify(model, classes, questions, questionIndexes, seconds);
-            return new HeldOutAnswers(
-                    scored,
-                    maxTokens,
-                    trained,
-                    classes,
-                    chrF == null ? null : HeldOutScoring.chrF(model, questions, trained, maxTokens),
-                    HeldOutScoring.pairs(model, run, pairs::containsKey, seconds),
-                    tags);
+            return repeat(model, run, questions);
         }
+    }
+
+    /** Generates a teacher's answers to the same questions. It gets the student's chat format, as in training. */
+    HeldOutAnswers generateWithTeacher(
+            Path path, RunSpec.Training run, ModelDevice device, List<ExampleSplit.Question> questions)
+            throws IOException, InterruptedException {
+        try (LanguageModel model = LanguageModel.load(path, null, device)) {
+            if (run.kind().isFineTuning()) {
+                model.useTemplate(TuningExamples.request(run).template());
+            }
+            return repeat(model, run, questions);
+        }
+    }
+
+    private HeldOutAnswers repeat(LanguageModel model, RunSpec.Training run, List<ExampleSplit.Question> questions)
+            throws IOException, InterruptedException {
+        List<Integer> questionIndexes = answers.stream().map(Answer::question).toList();
+        double seconds = Double.POSITIVE_INFINITY;
+        List<Answer> repeated = classes.isEmpty()
+                ? generate(model, run.kind(), questions, questionIndexes, maxTokens, seconds)
+                : HeldOutScoring.classify(model, classes, questions, questionIndexes, seconds);
+        return new HeldOutAnswers(
+                scored,
+                maxTokens,
+                repeated,
+                classes,
+                chrF == null ? null : HeldOutScoring.chrF(model, questions, repeated, maxTokens),
+                HeldOutScoring.pairs(model, run, pairs::containsKey, seconds),
+                tags,
+                loss == null ? null : HeldOutLoss.of(model, run, rows -> rows < loss.rows()));
     }
 
     /** Counts the answers that equal an accepted one, ignoring reasoning and surrounding white space. */
@@ -180,12 +214,11 @@ record HeldOutAnswers(
         return LanguageModel.load(new ModelChoice(path, null, null, thinking), device);
     }
 
-    private static boolean fitsContext(LanguageModel model, RunKind kind, ExampleSplit.Question question)
+    private static boolean fitsContext(LanguageModel model, RunSpec.Training run, ExampleSplit.Question question)
             throws IOException {
         try {
             // Leave a margin, because the chat template used for training may add a few tokens.
-            return prompt(model, kind, question).length + SPARE_TOKENS
-                    < model.spec().maxPositions();
+            return prompt(model, run.kind(), question).length + SPARE_TOKENS < TeacherRule.contextLength(run);
         } catch (RefusedConversation e) {
             return false;
         }

@@ -52,6 +52,11 @@ final class HeldOutScoring {
 
     private HeldOutScoring() {}
 
+    /** Measures the loss on as many held-out rows as the time allows. Returns null if the run has no teacher. */
+    static HeldOutLoss loss(LanguageModel model, RunSpec.Training run, double seconds) throws IOException {
+        return run.traits().hasTeacher() ? HeldOutLoss.of(model, run, new TimeLimit(seconds)::allowsMore) : null;
+    }
+
     /** Classifies as many of the indexed questions as the time allows, in their order. */
     static List<HeldOutAnswers.Answer> classify(
             LanguageModel model,

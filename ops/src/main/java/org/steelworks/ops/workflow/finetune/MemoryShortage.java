@@ -18,6 +18,15 @@ record MemoryShortage(String sizes, String otherRemedies) {
         return needed <= memory ? Optional.empty() : Optional.of(new MemoryShortage(sizes, ""));
     }
 
+    /** @param bytes the teacher's part of the required memory, or 0 */
+    MemoryShortage withTeacher(long bytes) {
+        return bytes == 0
+                ? this
+                : new MemoryShortage(
+                        sizes + " (the teacher takes " + GpuBudget.formatSize(bytes) + ")",
+                        " or a smaller --teacher" + otherRemedies);
+    }
+
     static MemoryShortage onGpu(long needed, GpuBudget gpu) {
         // this command and the worker each have a CUDA context
         boolean fitsOnIdleGpu = needed <= gpu.idle().forWorkers(1).forWorkers(1).usableBytes();

@@ -53,6 +53,11 @@ record OutputFolder(Path dir) {
         return split().resolve("before.json");
     }
 
+    /** The file with the teacher's answers to the same questions. */
+    Path teacherAnswersFile() {
+        return split().resolve("teacher.json");
+    }
+
     /** The stored {@link TimePlan}. Without this file, the step count is not corrected. */
     Path timePlan() {
         return split().resolve("time.json");

@@ -18,10 +18,11 @@ import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
 import org.steelworks.core.hub.DataPart;
 import org.steelworks.core.hub.HubPart;
-import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.TemplateDefault;
 import org.steelworks.core.spec.ClusterSpec;
+import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
@@ -31,16 +32,17 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.finetune.example.ExampleSplit;
+import org.steelworks.data.read.input.DisplayName;
 import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.gpu.plan.OverheadPlan;
-import org.steelworks.ops.platform.machine.MachineFacts;
 import org.steelworks.ops.run.export.ModelExporter;
 import org.steelworks.ops.run.export.UntrainedTokens;
 import org.steelworks.ops.run.files.StartingModel;
 import org.steelworks.ops.run.finetune.ReferenceAnswerCheck;
 import org.steelworks.ops.run.finetune.UntrainedEos;
+import org.steelworks.ops.run.tokens.TeacherTokens;
 import org.steelworks.ops.workflow.train.LocalDevices;
 
 /**
@@ -61,6 +63,8 @@ final class Planner {
     private static final int ASSUMED_NEW_TOKENS = 256;
 
     private static final int COMPLETIONS = 8;
+    private static final String WEIGHT = "distill.weight";
+    private static final String NEW_TOKENS = "distill.new_tokens";
 
     private final FinetuneConsole console;
     private final Request request;
@@ -74,9 +78,13 @@ final class Planner {
     private RecipeDraft draft = new RecipeDraft();
     private Hardware hardware;
     private RunKind kind;
+    private Optional<ModelSpec> teacher = Optional.empty();
     private int layers;
     private int cpuWorkers = 1;
     private boolean hasUntrainedTokens;
+
+    /** Whether the data has prompts without answers, which a student answers for its teacher. */
+    private boolean barePrompts;
 
     /** The time that the starting model took to answer. The exported model will take about as long. */
     private double answerSeconds;
@@ -120,12 +128,11 @@ final class Planner {
         if (kind == RunKind.PRETRAIN) {
             DocumentSplit split = DocumentSplit.write(documents, layout, validation(), folder.split());
             log.accept("Data:   plain text, so continued pretraining");
+            checkTeacherForDocuments();
             FirstExample.ofDocuments(split).forEach(log);
         } else {
             ExampleSplit split = splitExamples(layout);
-            FirstExample.ofExamples(
-                            withEmptySystem(ExampleLengths.of(sampleRecipe().training()), split))
-                    .forEach(log);
+            showFirstExample(withEmptySystem(ExampleLengths.of(sampleRecipe().training()), split));
         }
     }
 
@@ -133,10 +140,64 @@ final class Planner {
         List<Path> data = console.localData(request.data(), DataPart.Kind.TRAIN, folder.split());
         DataLayout layout =
                 documents.detect(data, request.columns(), !request.reward().isEmpty());
+        barePrompts = request.hasTeacher() && layout.hasOnlyPrompts();
+        if (barePrompts) {
+            layout = documents.detect(data, request.columns(), true);
+        }
         layout.roles().lines().forEach(log);
         kind = kind(layout.content());
         draft = draft.with("kind", kind.key()).withText("model.init", request.model());
+        addTeacher();
         return layout;
+    }
+
+    private void addTeacher() {
+        if (request.sets(FixedRecipeKeys.TEACHER) || (!request.hasTeacher() && request.sets("distill"))) {
+            throw new IllegalArgumentException("name the teacher with --teacher, and give each other key of distill"
+                    + " by itself, as in --set distill.weight=0.5");
+        }
+        if (!request.hasTeacher()) {
+            return;
+        }
+        if (kind.hasPairs()) {
+            throw new IllegalArgumentException("--teacher needs examples, documents or prompts, but the data has"
+                    + " preference pairs: name the chosen answer's column with --answer, or omit --teacher");
+        }
+        draft = draft.withText(FixedRecipeKeys.TEACHER, request.teacher());
+        if (barePrompts) {
+            // The reverse KL makes a student avoid the tokens that its teacher would not choose.
+            draft = draft.with("distill.on_policy", 1).with("distill.beta", 1).with(WEIGHT, 1);
+        }
+    }
+
+    /** Refuses a teacher with another tokenizer. It needs no weights. */
+    private void checkTeacher(Recipe recipe) throws IOException {
+        if (request.hasTeacher()) {
+            console.localModel(Path.of(request.teacher()), HubPart.TOKENIZER);
+            TeacherTokens.check(recipe.training()).forEach(warning -> log.accept("warning: " + warning.text()));
+            log.accept(String.format(
+                    Locale.ROOT,
+                    "Teacher: %s with %,d parameters, distilled on %s",
+                    DisplayName.of(request.teacher()),
+                    TeacherRule.parameters(
+                            recipe.training().train().distill().orElseThrow().teacher()),
+                    recipe.training().traits().hasRollouts() ? "answers that the student samples" : "the given text"));
+        }
+    }
+
+    /** A fine-tuning recipe finds the tokenizer of any starting model, before that is exported or the text is packed. */
+    private void checkTeacherForDocuments() throws IOException {
+        if (request.hasTeacher()) {
+            Recipe recipe = new DraftReader(console, request, folder, List.of())
+                    .read(draft.with("kind", RunKind.SFT.key())
+                            .withPath("data.train", OutputFolder.SPLIT + "/" + ExampleSplit.TRAIN));
+            console.downloadTokenizer(recipe);
+            checkTeacher(recipe);
+        }
+    }
+
+    private void showFirstExample(ExampleLengths lengths) {
+        (barePrompts ? FirstExample.ofPrompts(lengths) : FirstExample.ofExamples(lengths)).forEach(log);
     }
 
     private List<Path> validation() throws IOException {
@@ -150,16 +211,26 @@ final class Planner {
         DataLayout layout = detectLayout();
         FinetuneRule rule = kind == RunKind.PRETRAIN ? prepareDocuments(layout, validation()) : prepareExamples(layout);
         StepCosts costs = costs();
+        long teacherParameters = teacher.map(TeacherRule::parameters).orElse(0L);
         double startupSeconds = OverheadPlan.seconds(
-                4 * rule.model().parameters(), 4 * rule.model().parameters(), 1, 1);
+                4 * (rule.model().parameters() + teacherParameters),
+                4 * rule.model().parameters(),
+                1,
+                1);
         FinetuneRule.Choice choice = rule.choose(costs, request.seconds(), startupSeconds + elapsedSeconds());
         Recipe initialRecipe = reader.read(costs.draftForShape(choice.shape()));
         requireDisk(initialRecipe.training());
         console.download(initialRecipe);
         if (local) {
             // All input is validated by now.
-            console.note("Answering held-out questions with the starting model");
-            initialAnswers(initialRecipe.training(), LocalDevices.forInference(initialRecipe.training()));
+            console.note("Answering held-out questions with the starting model"
+                    + (request.hasTeacher() ? " and the teacher" : ""));
+            initialAnswers(initialRecipe.training());
+        }
+        if (request.hasTeacher()) {
+            costs = withWeight(costs, initialRecipe.training(), rule.data());
+        }
+        if (local) {
             choice = rule.choose(costs, request.seconds(), startupSeconds + elapsedSeconds() + answerSeconds);
         }
         requireDisk(reader.read(costs.draftForShape(choice.shape())).training());
@@ -186,10 +257,42 @@ final class Planner {
         return new StepCosts(reader, hardware, draft, probeOverrides, kind, layers, cpuWorkers);
     }
 
-    private HeldOutAnswers initialAnswers(RunSpec.Training run, ModelDevice device)
-            throws IOException, InterruptedException {
+    /** Whether this machine can try the starting model. One that trains here always can. */
+    private boolean canTry(RunSpec.Training run) {
+        return local || HeldOutQuestions.fitsCpu(run.model().spec());
+    }
+
+    private ModelDevice inferenceDevice(RunSpec.Training run) {
+        return local
+                ? LocalDevices.forInference(run)
+                : ModelDevice.cpu(Runtime.getRuntime().availableProcessors());
+    }
+
+    /** Returns empty if this machine cannot try both models. */
+    private Optional<HeldOutAnswers> teacherAnswers(RunSpec.Training run) throws IOException {
+        return canTry(run)
+                ? new HeldOutQuestions(folder, run).teacherAnswers(console, inferenceDevice(run), initialAnswers(run))
+                : Optional.empty();
+    }
+
+    /** Measures the teacher, and chooses how much it counts beside the given text. */
+    private StepCosts withWeight(StepCosts costs, RunSpec.Training run, FinetuneRule.Data data) throws IOException {
+        Optional<HeldOutLoss> teacherLoss = teacherAnswers(run).map(HeldOutAnswers::loss);
+        if (barePrompts || request.sets(WEIGHT)) {
+            return costs;
+        }
+        TeacherRule.Weight weight = teacherLoss.isPresent()
+                ? TeacherRule.weight(
+                        teacherLoss.get().mean(), initialAnswers(run).loss().mean(), data.hasShortAnswers())
+                : TeacherRule.UNMEASURED;
+        log.accept(weight.line());
+        return costs.with(WEIGHT, weight.value());
+    }
+
+    private HeldOutAnswers initialAnswers(RunSpec.Training run) throws IOException {
         double start = elapsedSeconds();
-        HeldOutAnswers answers = new HeldOutQuestions(folder, run).initialAnswers(console, device, request.seconds());
+        HeldOutAnswers answers =
+                new HeldOutQuestions(folder, run).initialAnswers(console, inferenceDevice(run), request.seconds());
         answerSeconds += elapsedSeconds() - start;
         return answers;
     }
@@ -237,6 +340,7 @@ final class Planner {
                     "--thinking needs questions or conversations, but the data is plain text: omit --thinking");
         }
         DocumentSplit split = DocumentSplit.write(documents, layout, validation, folder.split());
+        checkTeacherForDocuments();
         Path modelDir = console.localModel(Path.of(request.model()), HubPart.TOKENIZER);
         String init = request.model();
         String config =
@@ -259,10 +363,10 @@ final class Planner {
             console.download(recipe);
             hasUntrainedTokens = UntrainedTokens.of(recipe.training()).isPresent();
         }
-        ModelSpec model = recipe.training().model().spec();
-        chooseDevice(model);
-        DocumentSplit.Shards shards =
-                split.pack(modelDir, model.maxPositions(), reader.userDraft().count("data.sequence_length"));
+        RunSpec.Training run = recipe.training();
+        chooseDevice(run);
+        DocumentSplit.Shards shards = split.pack(
+                modelDir, TeacherRule.contextLength(run), reader.userDraft().count("data.sequence_length"));
         ShardIndex index = shards.train();
         int ignoreIndex = PackedWith.ignoreIndex(List.of(PackedWith.of(DocumentSplit.TRAIN_SHARDS, index, false)))
                 .orElseThrow();
@@ -280,23 +384,25 @@ final class Planner {
         // The index also counts the blocks that only fill up the last of several shards.
         long blocks = (index.tokens() + length) / index.blockLength();
         return rule(
-                model,
-                true,
-                new FinetuneRule.Data(kind, blocks, shards.heldOut().blocks(), List.of(length), length));
+                run, true, new FinetuneRule.Data(kind, blocks, shards.heldOut().blocks(), List.of(length), length));
     }
 
     private ExampleSplit splitExamples(DataLayout layout) throws IOException {
-        ExampleSplit split = ExampleSplit.write(
-                layout,
-                validation(),
-                kind,
-                ReferenceAnswerCheck.named(String.join(" ", request.reward())),
-                folder.split());
+        ExampleSplit split = barePrompts || request.sets("distill.on_policy")
+                ? ExampleSplit.writeWithBarePrompts(layout, validation(), folder.split())
+                : ExampleSplit.write(
+                        layout,
+                        validation(),
+                        kind,
+                        ReferenceAnswerCheck.named(String.join(" ", request.reward())),
+                        folder.split());
         split.report().forEach(log);
         log.accept(String.format(
                 Locale.ROOT,
                 "Data:   %s, so %s; %,d to train on and %,d held out",
-                kind.hasRewards() ? "prompts with a reward" : name(layout.content()),
+                kind.hasRewards()
+                        ? "prompts with a reward"
+                        : barePrompts ? "prompts without answers" : name(layout.content()),
                 kind,
                 split.train(),
                 split.heldOut()));
@@ -314,17 +420,17 @@ final class Planner {
                 List.of("data.train=[{path: " + OutputFolder.SPLIT + "/" + SAMPLE + "}]", "data.validation=[]");
         Recipe recipe = measuringRecipe(SAMPLE);
         console.downloadTokenizer(recipe);
+        checkTeacher(recipe);
         draft = draft.with("data.template", recipe.training().examples().template());
         return recipe;
     }
 
-    private FinetuneRule prepareExamples(DataLayout layout) throws IOException, InterruptedException {
+    private FinetuneRule prepareExamples(DataLayout layout) throws IOException {
         ExampleSplit split = splitExamples(layout);
         Recipe recipe = sampleRecipe();
         ExampleLengths lengths = ExampleLengths.of(recipe.training());
-        ModelSpec model = recipe.training().model().spec();
-        chooseDevice(model);
-        requireMemory(model);
+        chooseDevice(recipe.training());
+        requireMemory(recipe.training());
         console.download(recipe);
         hasUntrainedTokens = UntrainedTokens.of(recipe.training()).isPresent();
         Optional<UntrainedEos> untrainedEos = UntrainedEos.of(recipe.training());
@@ -337,14 +443,14 @@ final class Planner {
             untrainedEos = Optional.empty();
         }
         lengths = withEmptySystem(lengths, split);
-        FirstExample.ofExamples(lengths).forEach(log);
+        showFirstExample(lengths);
         boolean trainedOnChatTokens = untrainedEos.isEmpty()
                 && (recipe.training().examples().template().equals(ExamplesSpec.PLAIN)
                         || StartingModel.of(recipe.training().model())
                                 .template()
                                 .isPresent());
         FinetuneRule rule = rule(
-                model,
+                recipe.training(),
                 trainedOnChatTokens,
                 new FinetuneRule.Data(
                         kind,
@@ -358,6 +464,8 @@ final class Planner {
                                 .sortedLengths()));
         if (kind.readsPromptsOnly()) {
             chooseSampling(rule.maxLength(), lengths);
+        } else if (recipe.training().traits().hasRollouts()) {
+            return withSampledAnswers(rule);
         }
         return rule;
     }
@@ -457,22 +565,17 @@ final class Planner {
      * Chooses GRPO's temperature and completion length from the initial model's own completions. The reference answers
      * may be bare numbers, so their length is no guide.
      */
-    private void chooseSampling(int promptTokens, ExampleLengths prompts) throws IOException, InterruptedException {
+    private void chooseSampling(int promptTokens, ExampleLengths prompts) throws IOException {
         RunSpec.Training run = reader.read(draft.with("grpo.prompt_tokens", 1).with("grpo.new_tokens", 1))
                 .training();
         int availableTokens = Math.max(1, run.model().spec().maxPositions() - promptTokens);
-        long weightBytes =
-                Float.BYTES * ParameterTable.of(run.model().spec().base()).elements();
-        if (!local && weightBytes > MachineFacts.read().memoryBytes() / 2) {
+        if (!canTry(run)) {
             int assumed = Math.min(availableTokens, ASSUMED_NEW_TOKENS);
             log.accept("Sample: up to " + assumed + " tokens, because the model is too large to try on this machine");
             draft = draft.with("grpo.temperature", 1.0).with("grpo.new_tokens", assumed);
             return;
         }
-        ModelDevice device = local
-                ? LocalDevices.forInference(run)
-                : ModelDevice.cpu(Runtime.getRuntime().availableProcessors());
-        HeldOutAnswers initialAnswers = initialAnswers(run, device);
+        HeldOutAnswers initialAnswers = initialAnswers(run);
         double temperature = FinetuneRule.temperature(initialAnswers.confidence());
         if (temperature > 1) {
             log.accept(String.format(
@@ -484,7 +587,7 @@ final class Planner {
         IntSummaryStatistics tokens = initialAnswers.answers().stream()
                 .mapToInt(HeldOutAnswers.Answer::tokens)
                 .summaryStatistics();
-        draft = draft.with("grpo.new_tokens", Math.min(availableTokens, Math.max(0, tokens.getMax()) * 5 / 4 + 8));
+        draft = draft.with("grpo.new_tokens", Math.min(availableTokens, withMargin(tokens)));
         probeOverrides = Stream.concat(
                         probeOverrides.stream(),
                         Stream.of(
@@ -493,36 +596,76 @@ final class Planner {
                 .toList();
     }
 
-    /** Falls back to the CPU if no GPU kernel supports the model, unless the user asked for a GPU. */
-    private void chooseDevice(ModelSpec model) {
-        if (!hardware.hasGpus()) {
+    private static int withMargin(IntSummaryStatistics answerTokens) {
+        return Math.max(0, answerTokens.getMax()) * 5 / 4 + 8;
+    }
+
+    /** Chooses the length of the answers that a student samples, from its first answers and those of its teacher. */
+    private FinetuneRule withSampledAnswers(FinetuneRule rule) throws IOException {
+        RunSpec.Training run =
+                reader.read(draft.with("data.sequence_length", 1)).training();
+        int contextLength = rule.model().contextLength();
+        int newTokens = ASSUMED_NEW_TOKENS;
+        if (canTry(run)) {
+            IntSummaryStatistics tokens = Stream.concat(Stream.of(initialAnswers(run)), teacherAnswers(run).stream())
+                    .flatMap(answers -> answers.answers().stream())
+                    .mapToInt(HeldOutAnswers.Answer::tokens)
+                    .summaryStatistics();
+            newTokens = withMargin(tokens);
+            probeOverrides = Stream.concat(
+                            probeOverrides.stream(),
+                            Stream.of(NEW_TOKENS + "=" + (1 + Math.round(tokens.getAverage()))))
+                    .toList();
+        }
+        newTokens = (int) reader.userDraft().count(NEW_TOKENS).orElse(Math.min(contextLength, newTokens));
+        draft = draft.with(NEW_TOKENS, newTokens);
+        log.accept("Sample: answers of up to " + newTokens + " tokens"
+                + (barePrompts ? ", which the teacher judges with the reverse KL" : ""));
+        return new FinetuneRule(
+                rule.model(),
+                rule.data().withSampledAnswers(newTokens, contextLength),
+                rule.method(),
+                rule.choosesLayers());
+    }
+
+    /** Falls back to the CPU if no GPU kernel supports the model or its teacher, unless the user asked for a GPU. */
+    private void chooseDevice(RunSpec.Training run) {
+        if (!hardware.hasGpus() || deviceRequested) {
             return;
         }
-        Optional<String> refusal = hardware.gpuRefusal(model, TrainSpec.Precision.FP32);
-        if (refusal.isPresent() && !deviceRequested) {
-            log.accept("Device: the CPU, because attention on a GPU does not support this model's head size of "
-                    + model.attention().headSize());
+        ModelSpec model = run.model().spec();
+        Optional<ModelSpec> unsupported = Stream.concat(
+                        Stream.of(model), run.train().distill().map(DistillSpec::teacher).stream())
+                .filter(spec ->
+                        hardware.gpuRefusal(spec, TrainSpec.Precision.FP32).isPresent())
+                .findFirst();
+        if (unsupported.isPresent()) {
+            log.accept("Device: the CPU, because attention on a GPU does not support "
+                    + (unsupported.get().equals(model) ? "this model" : "the teacher") + "'s head size of "
+                    + unsupported.get().attention().headSize());
             hardware = hardware.withoutGpus();
         }
     }
 
-    /** Refuses a model that cannot fit the GPU, before its weights are downloaded. */
-    private void requireMemory(ModelSpec model) {
-        if (!hardware.hasGpus()) {
+    /** Refuses a model that cannot fit the GPU, or a teacher that cannot fit, before any weights are downloaded. */
+    private void requireMemory(RunSpec.Training run) {
+        if (!hardware.hasGpus() && !request.hasTeacher()) {
             return;
         }
         RecipeDraft savedDraft = draft;
         draft = kind.readsPromptsOnly() ? draft.with("grpo.new_tokens", 1) : draft;
-        rule(model, true, new FinetuneRule.Data(kind, 1, 1, List.of(1), 1)).requireMemory(costs());
+        rule(run, true, new FinetuneRule.Data(kind, 1, 1, List.of(1), 1)).requireMemory(costs());
         draft = savedDraft;
     }
 
-    private FinetuneRule rule(ModelSpec model, boolean trainedOnChatTokens, FinetuneRule.Data data) {
+    private FinetuneRule rule(RunSpec.Training run, boolean trainedOnChatTokens, FinetuneRule.Data data) {
+        ModelSpec model = run.model().spec();
+        teacher = run.train().distill().map(DistillSpec::teacher);
         layers = model.layers();
         FinetuneRule.Model modelInfo = new FinetuneRule.Model(
-                ParameterTable.of(model.base()).elements(),
+                TeacherRule.parameters(model),
                 model.hiddenSize(),
-                model.maxPositions(),
+                TeacherRule.contextLength(run),
                 !model.feedForward().mixesPositions(),
                 trainedOnChatTokens,
                 hasUntrainedTokens);
@@ -534,7 +677,7 @@ final class Planner {
         if (hardware.hasGpus()) {
             draft = draft.with("train.device", TrainSpec.Device.CUDA.key());
             mixedPrecision =
-                    hardware.gpuRefusal(model, TrainSpec.Precision.BF16_MIXED).isEmpty();
+                    hardware.gpuRefusal(run, TrainSpec.Precision.BF16_MIXED).isEmpty();
             threads = Math.max(
                     1,
                     Math.min(ClusterSpec.CUDA_THREADS, threads / hardware.gpus().size()));
@@ -552,6 +695,8 @@ final class Planner {
                         .anyMatch(request::sets);
         cpuWorkers = local && !hardware.hasGpus() && threads % 2 == 0 && !userSetsLayout ? 2 : 1;
         boolean choosesLayers = !request.setsLength() && !request.sets("lora.targets") && !request.sets("lora.layers");
-        return new FinetuneRule(modelInfo, data, request.method(), choosesLayers);
+        boolean mixesRows =
+                teacher.filter(spec -> spec.feedForward().mixesPositions()).isPresent();
+        return new FinetuneRule(modelInfo, mixesRows ? data.withoutPacking() : data, request.method(), choosesLayers);
     }
 }

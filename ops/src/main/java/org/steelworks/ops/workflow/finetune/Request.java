@@ -20,6 +20,7 @@ import org.steelworks.data.read.record.TextField;
  * @param reward the name of a built-in function, or a program with its arguments; empty without GRPO
  * @param settings recipe overrides, each {@code key=value}
  * @param reading how documents are read
+ * @param teacher a hub name or an absolute path; empty without distillation
  */
 public record Request(
         String model,
@@ -30,10 +31,11 @@ public record Request(
         FinetuneRule.Method method,
         double minutes,
         List<String> settings,
-        CorpusOptions reading) {
+        CorpusOptions reading,
+        String teacher) {
     public static final String THINKING_OVERRIDE_PREFIX = "data.thinking=";
 
-    /** Reads documents with the default options. */
+    /** Reads documents with the default options, and has no teacher. */
     public Request(
             String model,
             List<Path> data,
@@ -43,7 +45,11 @@ public record Request(
             FinetuneRule.Method method,
             double minutes,
             List<String> settings) {
-        this(model, data, validation, columns, reward, method, minutes, settings, CorpusOptions.DEFAULT);
+        this(model, data, validation, columns, reward, method, minutes, settings, CorpusOptions.DEFAULT, "");
+    }
+
+    boolean hasTeacher() {
+        return !teacher.isEmpty();
     }
 
     double seconds() {
@@ -73,6 +79,7 @@ public record Request(
     String identity() {
         return List.of(model, data, new TreeMap<>(columns), reward, method, minutes, settings)
                 + (validation.isEmpty() ? "" : " validation " + validation)
+                + (hasTeacher() ? " teacher " + teacher : "")
                 // The columns have the text field already.
                 + String.join(" ", reading.withField(TextField.TEXT).arguments());
     }

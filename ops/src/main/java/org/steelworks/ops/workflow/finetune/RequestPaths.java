@@ -8,6 +8,7 @@ import java.util.List;
  * folders store this record as JSON.
  *
  * @param folder the output folder
+ * @param teacher empty without distillation
  */
 record RequestPaths(
         String folder,
@@ -15,7 +16,13 @@ record RequestPaths(
         List<String> data,
         List<String> validation,
         List<String> reward,
-        List<String> settings) {
+        List<String> settings,
+        String teacher) {
+    RequestPaths {
+        // Earlier releases did not store it.
+        teacher = teacher == null ? "" : teacher;
+    }
+
     static RequestPaths of(Request request, Path folder) {
         return new RequestPaths(
                 folder.toString(),
@@ -23,11 +30,12 @@ record RequestPaths(
                 request.data().stream().map(Path::toString).toList(),
                 request.validation().stream().map(Path::toString).toList(),
                 request.reward(),
-                request.settings());
+                request.settings(),
+                request.teacher());
     }
 
     RequestPaths withSettings(List<String> others) {
-        return new RequestPaths(folder, model, data, validation, reward, others);
+        return new RequestPaths(folder, model, data, validation, reward, others, teacher);
     }
 
     /** Returns the request with these paths and settings in place of its own. */
@@ -41,6 +49,7 @@ record RequestPaths(
                 request.method(),
                 request.minutes(),
                 settings,
-                request.reading());
+                request.reading(),
+                teacher);
     }
 }

@@ -36,6 +36,7 @@ record ResumedRequest(Request request, Request planned, OutputFolder folder) {
         for (RequestPaths candidate : candidates) {
             Request planned = candidate.applyTo(request);
             if (folder.matchesRequest(planned)
+                    && planned.hasTeacher() == request.hasTeacher()
                     && planned.data().size() == request.data().size()
                     && planned.validation().size() == request.validation().size()
                     && fixedSettings(planned).equals(fixedSettings(request))
@@ -68,7 +69,7 @@ record ResumedRequest(Request request, Request planned, OutputFolder folder) {
     }
 
     /**
-     * Compares the model and the data with those of the plan, and returns the warnings.
+     * Compares the models and the data with those of the plan, and returns the warnings.
      *
      * @throws IllegalArgumentException if the request names another input
      */
@@ -76,6 +77,7 @@ record ResumedRequest(Request request, Request planned, OutputFolder folder) {
         ContentDigests digests = new ContentDigests();
         List<Finding> findings = new ArrayList<>();
         compareModel(digests).ifPresent(findings::add);
+        compareTeacher(digests).ifPresent(findings::add);
         List<Path> plannedInputs = planned.inputs().toList();
         List<Path> inputs = request.inputs().toList();
         for (int i = 0; i < inputs.size(); i++) {
@@ -114,11 +116,25 @@ record ResumedRequest(Request request, Request planned, OutputFolder folder) {
                 "the model", new Version(planned.model(), original), request.model(), digests::weights));
     }
 
+    /** The run reports an edit of a teacher that has not moved. */
+    private Optional<Finding> compareTeacher(ContentDigests digests) {
+        if (request.teacher().equals(planned.teacher())) {
+            return Optional.empty();
+        }
+        Optional<String> original = RunInputCopies.teacherWeights(RunInputCopies.teacherFolder(folder.run(), 1))
+                .flatMap(copy -> digests.weights(copy.toString()));
+        return Optional.of(ContentDigests.compare(
+                "--teacher", new Version(planned.teacher(), original), request.teacher(), digests::weights));
+    }
+
     /** Returns the overrides that give the folder's recipe the paths and settings of this request. */
     List<String> overrides() throws IOException {
         List<String> overrides = new ArrayList<>(changedSettings());
         if (!request.reward().equals(planned.reward())) {
             overrides.add(FixedRecipeKeys.REWARD_COMMAND + "=" + JSON.valueToTree(request.reward()));
+        }
+        if (!request.teacher().equals(planned.teacher()) && request.teacher().startsWith("/")) {
+            overrides.add(FixedRecipeKeys.TEACHER + "=" + TextNode.valueOf(request.teacher()));
         }
         if (!request.model().equals(planned.model()) && request.model().startsWith("/")) {
             RunRecipes.reader()
@@ -126,7 +142,9 @@ record ResumedRequest(Request request, Request planned, OutputFolder folder) {
                             Files.readString(folder.recipe()), folder.recipe().toString(), folder.dir())
                     .inputs()
                     .forEach((key, location) -> {
-                        if (location.equals(planned.model()) || location.equals(planned.model() + "/config.json")) {
+                        if (!key.equals(FixedRecipeKeys.TEACHER)
+                                && (location.equals(planned.model())
+                                        || location.equals(planned.model() + "/config.json"))) {
                             String moved = request.model()
                                     + location.substring(planned.model().length());
                             overrides.add(key + "=" + TextNode.valueOf(moved));

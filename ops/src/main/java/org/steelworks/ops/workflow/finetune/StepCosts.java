@@ -21,8 +21,8 @@ final class StepCosts implements FinetuneRule.Machine {
      */
     private static final double PROBE_CORRECTION = 1.15;
 
-    /** The correction for GRPO, as measured with SmolLM2-135M. */
-    private static final double GRPO_PROBE_CORRECTION = 1.6;
+    /** The correction for a run that generates, as measured for GRPO with SmolLM2-135M. */
+    private static final double ROLLOUT_PROBE_CORRECTION = 1.6;
 
     private final DraftReader reader;
     private final Hardware hardware;
@@ -49,6 +49,14 @@ final class StepCosts implements FinetuneRule.Machine {
         this.kind = kind;
         this.layers = layers;
         this.cpuWorkers = cpuWorkers;
+    }
+
+    /** Returns these costs for a draft with one more setting, which must not affect them. */
+    StepCosts with(String key, Object value) {
+        StepCosts costs =
+                new StepCosts(reader, hardware, draft.with(key, value), probeOverrides, kind, layers, cpuWorkers);
+        costs.stepSecondsCache.putAll(stepSecondsCache);
+        return costs;
     }
 
     /** Applies the shape to the draft, with as many workers as the batch and the memory allow. */
@@ -130,7 +138,7 @@ final class StepCosts implements FinetuneRule.Machine {
     }
 
     private double measureStepSeconds(RunSpec.Training run, Workload workload, int workers) {
-        return (run.traits().hasRollouts() ? GRPO_PROBE_CORRECTION : PROBE_CORRECTION)
+        return (run.traits().hasRollouts() ? ROLLOUT_PROBE_CORRECTION : PROBE_CORRECTION)
                 * ThroughputProbe.beforeWorkers(run, workload)
                         .repeatUntilStable()
                         .plan(WorkerLayout.local(workers), null)
@@ -152,7 +160,7 @@ final class StepCosts implements FinetuneRule.Machine {
         RunSpec.Training run = reader.read(candidate).training();
         if (hardware.hasGpus()) {
             // The user's overrides may select a precision that the GPU does not support.
-            hardware.gpuRefusal(run.model().spec(), run.train().precision()).ifPresent(reason -> {
+            hardware.gpuRefusal(run, run.train().precision()).ifPresent(reason -> {
                 throw new DeviceMissingException(reason);
             });
         }

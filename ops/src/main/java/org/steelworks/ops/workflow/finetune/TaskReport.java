@@ -26,16 +26,20 @@ import org.steelworks.eval.task.answer.FinalAnswer;
 record TaskReport(List<String> lines, ObjectNode json) {
     /** For classes, this trains the baseline on the run's training data. */
     static TaskReport of(
-            RunSpec.Training run, List<ExampleSplit.Question> questions, HeldOutAnswers before, HeldOutAnswers after)
+            RunSpec.Training run,
+            List<ExampleSplit.Question> questions,
+            HeldOutAnswers before,
+            HeldOutAnswers after,
+            Optional<HeldOutAnswers> teacher)
             throws IOException {
         TaskReport report = new TaskReport(new ArrayList<>(), JSON.createObjectNode());
         if (after.answers().isEmpty()) {
             return report;
         }
         if (!after.classes().isEmpty()) {
-            report.addClasses(BagOfWords.train(run.examples(), after.classes()), questions, before, after);
+            report.addClasses(BagOfWords.train(run.examples(), after.classes()), questions, before, after, teacher);
         } else if (after.chrF() != null) {
-            report.addFreeText(before, after);
+            report.addFreeText(before, after, teacher.map(HeldOutAnswers::chrF));
         } else if (!after.pairs().isEmpty()) {
             report.addPairs(before.pairs(), after.pairs());
         }
@@ -43,7 +47,11 @@ record TaskReport(List<String> lines, ObjectNode json) {
     }
 
     private void addClasses(
-            BagOfWords baseline, List<ExampleSplit.Question> questions, HeldOutAnswers before, HeldOutAnswers after) {
+            BagOfWords baseline,
+            List<ExampleSplit.Question> questions,
+            HeldOutAnswers before,
+            HeldOutAnswers after,
+            Optional<HeldOutAnswers> teacher) {
         List<ClassReport.Prediction> predictions = new ArrayList<>();
         for (HeldOutAnswers.Answer answer : after.answers()) {
             ExampleSplit.Question question = questions.get(answer.question());
@@ -55,7 +63,8 @@ record TaskReport(List<String> lines, ObjectNode json) {
                 "accuracy",
                 "accuracy",
                 new Accuracy(before.exactMatches(questions), predictions.size()),
-                report.accuracy());
+                report.accuracy(),
+                teacher.map(answers -> new Accuracy(answers.exactMatches(questions), predictions.size())));
         lines.addAll(report.lines());
         List<String> expected = questions.stream()
                 .map(question -> FinalAnswer.of(question.answer(), after.tags()))
@@ -67,17 +76,19 @@ record TaskReport(List<String> lines, ObjectNode json) {
         json.set("confusions", JSON.valueToTree(report.confusions()));
     }
 
-    private void addFreeText(HeldOutAnswers before, HeldOutAnswers after) {
+    private void addFreeText(HeldOutAnswers before, HeldOutAnswers after, Optional<Double> teacher) {
         lines.add(BeforeAndAfter.row(
                 "  chrF",
                 String.format(Locale.ROOT, "%.1f", before.chrF()),
-                String.format(Locale.ROOT, "%.1f", after.chrF())));
+                String.format(Locale.ROOT, "%.1f", after.chrF()),
+                teacher.map(chrF -> String.format(Locale.ROOT, "%.1f", chrF))));
         if (!after.scored()) {
             lines.add("");
             lines.add("chrF covers the first " + after.maxTokens() + " tokens of "
                     + after.answers().size() + " answers.");
         }
         json.put("chrf_before", before.chrF()).put("chrf_after", after.chrF());
+        teacher.ifPresent(chrF -> json.put("chrf_teacher", chrF));
     }
 
     private void addPairs(Map<Integer, PairLikelihood> before, Map<Integer, PairLikelihood> after) {
@@ -88,7 +99,8 @@ record TaskReport(List<String> lines, ObjectNode json) {
                 "prefers chosen",
                 "preference_accuracy",
                 Accuracy.of(pairs, pair -> before.get(pair).prefersChosen()),
-                preferred);
+                preferred,
+                Optional.empty());
         lines.add(
                 "Preference accuracy: " + preferred.describe() + ", where the chosen answer is more likely per token");
         lines.add("Reward accuracy:     " + rewarded.describe() + ", where training favoured the chosen answer");
@@ -96,10 +108,11 @@ record TaskReport(List<String> lines, ObjectNode json) {
         json.put("pairs", pairs.size());
     }
 
-    private void addAccuracy(String label, String key, Accuracy before, Accuracy after) {
-        lines.add(BeforeAndAfter.row("  " + label, before.percent(), after.percent()));
+    private void addAccuracy(String label, String key, Accuracy before, Accuracy after, Optional<Accuracy> teacher) {
+        lines.add(BeforeAndAfter.row("  " + label, before.percent(), after.percent(), teacher.map(Accuracy::percent)));
         lines.add("");
         json.put(key + "_before", before.value());
         after.metrics(key + "_after").forEach(json::put);
+        teacher.ifPresent(accuracy -> json.put(key + "_teacher", accuracy.value()));
     }
 }

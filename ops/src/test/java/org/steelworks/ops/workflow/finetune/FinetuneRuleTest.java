@@ -149,7 +149,8 @@ class FinetuneRuleTest {
                 .mapToObj(probability -> new HeldOutAnswers.Answer(0, "", 1, probability))
                 .toList();
         return FinetuneRule.temperature(
-                new HeldOutAnswers(false, 1, answers, List.of(), null, Map.of(), ReasoningTags.ANGLE).confidence());
+                new HeldOutAnswers(false, 1, answers, List.of(), null, Map.of(), ReasoningTags.ANGLE, null)
+                        .confidence());
     }
 
     @ParameterizedTest

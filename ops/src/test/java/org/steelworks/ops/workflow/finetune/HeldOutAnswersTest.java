@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -71,7 +72,8 @@ class HeldOutAnswersTest {
                 saysNo, run, ModelDevice.cpu(1), questions, Double.POSITIVE_INFINITY));
         HeldOutAnswers before = Mappers.JSON.readValue(stored, HeldOutAnswers.class);
 
-        TaskReport report = TaskReport.of(run, questions, before, before.generateAfterTraining(saysOk, run, questions));
+        TaskReport report = TaskReport.of(
+                run, questions, before, before.generateAfterTraining(saysOk, run, questions), Optional.empty());
 
         assertThat(report.lines().get(0)).containsSubsequence("prefers chosen", "25.0 %", "75.0 %");
         assertThat(report.json().path("reward_accuracy").asDouble()).isEqualTo(0.75);
