@@ -1,7 +1,7 @@
 # The frame of the general block. Half a decoder layer computes:
 #   h + multiplier * post_norm(out(core(in(pre_norm(h)))))
-# The norms, both projections and LoRA have their backward pass here. A core has only a forward pass, in cores.ts. The
-# backward pass computes the core again, and lets autograd differentiate it.
+# The norms, both projections and LoRA have their backward pass here. A core has only a forward pass, in cores.ts, which
+# autograd differentiates. The backward pass computes the core again, unless the forward pass has kept its graph.
 #
 # Names and shapes are those of layer.ts. z is the core's input and u its output. y is the result of `out`.
 # `weights` is the layer's vector in the compute dtype, `small` its fp32 vector, and `adapter` its LoRA vector.
@@ -27,6 +27,11 @@ GAIN_OFFSET = 1
 NORM_EPS = 2
 ATTENTION_SCALE = 3
 ADAPTER_SCALE = 4
+
+# Values of `gradients`: what a backward pass will need of the core.
+NO_GRADIENTS = 0
+INPUT_GRADIENT = 1
+ALL_GRADIENTS = 2
 
 
 def block_part(self, flat: Tensor, plan: List[int], at: int) -> Tensor:
@@ -125,8 +130,24 @@ def block_project_backward(
     return self.lora_linear_backward(dy_NO, x_NK, w, low, lora, lora_grads, widths, scale, accumulate, dims)
 
 
+# Runs the core with autograd. Returns its result, z as a leaf, and `own`, which is a leaf if it is trained.
+def core_with_graph(
+    self,
+    z_BSW: Tensor,
+    own: Tensor,
+    trains_own: bool,
+    positions: List[Tensor],
+    spans: Tensor,
+    plan: List[int],
+    factors: Tensor,
+    dims: List[int],
+) -> List[Tensor]:
+    z, parameters = self.leaf(z_BSW), self.leaf(own) if trains_own else own.detach()
+    return [self.core(z, parameters, positions, spans, None, plan, factors, dims)[0], z, parameters]
+
+
 # Runs a block, for training and for generation. cores.ts describes cos, sin, query_scale, spans and states.
-# Returns the block's output, then the four tensors that block_backward takes as `saved`, and then the new states.
+# Returns the block's output, then the six tensors that block_backward takes as `saved`, and then the new states.
 def block_forward(
     self,
     h_BSD: Tensor,
@@ -140,6 +161,7 @@ def block_forward(
     sin: Tensor,
     query_scale: Tensor,
     spans: Tensor,
+    gradients: Tensor,
     states: Optional[List[Tensor]] = None,
 ) -> List[Tensor]:
     dims, plan = self.to_ints(layout), self.to_ints(block_plan)
@@ -148,13 +170,21 @@ def block_forward(
     x_ND = self.block_norm(h_BSD, self.block_part(small, plan, PRE_NORM), factors).view(-1, D).to(weights.dtype)
     z, in_low = self.block_project(x_ND, weights, adapter, plan, False, factors, dims)
     own = self.block_part(small, plan, CORE_PARAMETERS)
-    u, new_states = self.core(z.view(B, S, -1), own, [cos, sin, query_scale], spans, states, plan, factors, dims)
+    positions, nothing = [cos, sin, query_scale], torch.empty([0], device=z.device)
+    z = z.view(B, S, -1)
+    new_states: List[Tensor] = []
+    if int(gradients) != NO_GRADIENTS and self.keeps_graph(z, spans, plan):
+        graph = self.core_with_graph(z, own, int(gradients) == ALL_GRADIENTS, positions, spans, plan, factors, dims)
+        u = graph[0].detach()
+    else:
+        u, new_states = self.core(z, own, positions, spans, states, plan, factors, dims)
+        graph = [nothing, z, torch.empty_like(nothing)]
     y, out_low = self.block_project(u, weights, adapter, plan, True, factors, dims)
     post_norm = self.block_part(small, plan, POST_NORM)
     branch = self.block_norm(y, post_norm, factors).view(B, S, D)
     out = torch.add(h_BSD, branch, alpha=float(factors[RESIDUAL_MULTIPLIER]))
-    saved_y = y if post_norm.numel() != 0 else torch.empty([0], device=y.device)
-    return [out, z, saved_y, in_low, out_low] + new_states
+    saved_y = y if post_norm.numel() != 0 else torch.empty_like(nothing)
+    return [out, saved_y, in_low, out_low] + graph + new_states
 
 
 # Given the gradient of the block's output, stores the gradients of its parameters and returns the gradient of h.
@@ -179,9 +209,9 @@ def block_backward(
     saved: List[Tensor],
 ) -> Tensor:
     dims, plan = self.to_ints(layout), self.to_ints(block_plan)
-    B, S, D = h_BSD.size()
+    D = h_BSD.size(2)
     adapter = flat_adapter.to(weights.dtype)
-    z_NW, y, in_low, out_low = saved
+    y, in_low, out_low, u, z, own = saved
 
     dy = dout_BSD.view(-1, D)
     post_norm = self.block_part(small, plan, POST_NORM)
@@ -191,29 +221,28 @@ def block_backward(
         post_norm_grad, no_bypass = self.block_part(small_grads, plan, POST_NORM), torch.zeros([], device=dy.device)
         dy = self.block_norm_backward(dy, y, post_norm, post_norm_grad, no_bypass, accumulate, factors)
 
-    z = self.leaf(z_NW)
-    own, own_grad = self.block_part(small, plan, CORE_PARAMETERS), self.block_part(small_grads, plan, CORE_PARAMETERS)
-    leaves = [z]
-    if own_grad.numel() != 0:
-        own = self.leaf(own)
-        leaves.append(own)
-    u, _ = self.core(z.view(B, S, -1), own, [cos, sin, query_scale], spans, None, plan, factors, dims)
+    own_grad = self.block_part(small_grads, plan, CORE_PARAMETERS)
+    trains_own = own_grad.numel() != 0
+    if u.numel() == 0:
+        own = self.block_part(small, plan, CORE_PARAMETERS)
+        u, z, own = self.core_with_graph(z, own, trains_own, [cos, sin, query_scale], spans, plan, factors, dims)
     du: List[Optional[Tensor]] = [
         self.block_project_backward(
             dy.to(z.dtype), u.detach(), out_low, weights, adapter, weight_grads, adapter_grads, plan, True, accumulate,
             factors, dims
         )
     ]
-    core_grads = torch.autograd.grad([u], leaves, du)
+    core_grads = torch.autograd.grad([u], [z, own] if trains_own else [z], du)
     dz = core_grads[0]
     assert dz is not None
-    if own_grad.numel() != 0:
+    if trains_own:
         self.store_grad(own_grad, core_grads[1], accumulate)
 
     pre_norm, pre_norm_grad = self.block_part(small, plan, PRE_NORM), self.block_part(small_grads, plan, PRE_NORM)
     x_ND = self.block_norm(h_BSD, pre_norm, factors).view(-1, D).to(z.dtype)
     dx = self.block_project_backward(
-        dz, x_ND, in_low, weights, adapter, weight_grads, adapter_grads, plan, False, accumulate, factors, dims
+        dz.flatten(0, 1), x_ND, in_low, weights, adapter, weight_grads, adapter_grads, plan, False, accumulate, factors,
+        dims
     )
     dx_BSD = dx.float().view_as(h_BSD)
     return self.block_norm_backward(dx_BSD, h_BSD, pre_norm, pre_norm_grad, dout_BSD, accumulate, factors)

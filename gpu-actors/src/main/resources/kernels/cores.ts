@@ -271,6 +271,15 @@ def over_spans(
     return self.joined(outs), finals
 
 
+# Whether the graph of a core is worth its memory. On a CPU, computing attention again takes a tenth of a layer's time.
+# Masks and copied keys would make the graph large, so no span may continue another or exceed its window.
+def keeps_graph(self, z: Tensor, spans: Tensor, plan: List[int]) -> bool:
+    if plan[CORE_KIND] != ATTENTION or z.is_cuda:
+        return False
+    values = self.to_ints(spans) if spans.numel() != 0 else [z.size(1), NEW_SEQUENCE]
+    return max(values[1::2]) < FIRST_SPAN and (plan[WINDOW] == 0 or max(values[0::2]) <= plan[WINDOW])
+
+
 # Returns the core's result, and the states that replace `states`.
 def core(
     self,

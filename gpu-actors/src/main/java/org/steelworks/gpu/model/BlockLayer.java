@@ -1,7 +1,10 @@
 package org.steelworks.gpu.model;
 
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.Block;
 import org.steelworks.core.spec.LayerType;
@@ -19,7 +22,14 @@ final class BlockLayer implements Layer {
     private static final int MLP = 1;
 
     /** Where the new states begin in the results of {@code block_forward}, after the output and the saved tensors. */
-    private static final int FIRST_STATE = 5;
+    private static final int FIRST_STATE = 7;
+
+    /** What a backward pass will need of a core, in the order of the kernels' {@code gradients}. */
+    private enum Gradients {
+        NONE,
+        INPUT,
+        ALL
+    }
 
     /**
      * The positional inputs of a pass. Those that the model does not use are empty tensors.
@@ -48,6 +58,7 @@ final class BlockLayer implements Layer {
     private final DeviceTensor dims;
     private final DeviceTensor factors;
     private final DeviceTensor nothing;
+    private final Map<Gradients, DeviceTensor> gradientCodes = new EnumMap<>(Gradients.class);
 
     /** The plans of both blocks of each layer. */
     private final List<List<DeviceTensor>> plans = new ArrayList<>();
@@ -65,6 +76,9 @@ final class BlockLayer implements Layer {
         this.dims = dims;
         this.factors = constants.own(library.memory().doubles(BlockPlan.factors(spec)));
         this.nothing = constants.own(library.memory().zeros(0));
+        for (Gradients gradients : Gradients.values()) {
+            gradientCodes.put(gradients, constants.own(library.memory().integers(gradients.ordinal())));
+        }
         for (int layer = 0; layer < spec.layers(); layer++) {
             List<DeviceTensor> both = new ArrayList<>();
             for (Block block : Block.of(spec, layer)) {
@@ -77,7 +91,7 @@ final class BlockLayer implements Layer {
     @Override
     public DeviceTensor forwardNoGrad(
             DeviceVectors weights, int section, DeviceTensor input, Layer.Positions positions) {
-        try (Pass pass = new Pass(weights, section, (Positions) positions)) {
+        try (Pass pass = new Pass(weights, section, (Positions) positions, Gradients.NONE)) {
             return pass.finishWithoutGrad(pass.forward(MIXER, input, List.of()));
         }
     }
@@ -89,7 +103,7 @@ final class BlockLayer implements Layer {
             DeviceTensor input,
             Layer.Positions positions,
             KvStore.Arguments cached) {
-        try (Pass pass = new Pass(weights, section, (Positions) positions)) {
+        try (Pass pass = new Pass(weights, section, (Positions) positions, Gradients.NONE)) {
             pass.spans = cached.pastPositions();
             Call mixer = pass.forward(MIXER, input, cached.caches().apply(section - 1));
             List<DeviceTensor> states = mixer.results.subList(FIRST_STATE, mixer.results.size());
@@ -104,7 +118,8 @@ final class BlockLayer implements Layer {
     @Override
     public SavedActivations forwardWithGrad(
             DeviceVectors weights, int section, DeviceTensor input, Layer.Positions positions) {
-        Pass pass = new Pass(weights, section, (Positions) positions);
+        Pass pass = new Pass(
+                weights, section, (Positions) positions, weights.isAdapter() ? Gradients.INPUT : Gradients.ALL);
         try {
             Call mixer = pass.forward(MIXER, pass.scope.own(input), List.of());
             Call mlp = pass.forward(MLP, mixer.out(), List.of());
@@ -140,9 +155,11 @@ final class BlockLayer implements Layer {
         private final int section;
         private final Positions positions;
         private final DeviceTensor matmulWeights;
+        private final Gradients needed;
         private DeviceTensor spans;
 
-        Pass(DeviceVectors weights, int section, Positions positions) {
+        Pass(DeviceVectors weights, int section, Positions positions, Gradients needed) {
+            this.needed = needed;
             this.weights = weights;
             this.section = section;
             this.positions = positions;
@@ -166,10 +183,9 @@ final class BlockLayer implements Layer {
                     rotates ? sliding ? positions.slidingSin : positions.sin : nothing,
                     positions.queryScale,
                     spans);
-            return new Call(
-                    arguments,
-                    library.kernel("block_forward")
-                            .callAllWithList(scope, states, arguments.toArray(DeviceTensor[]::new)));
+            DeviceTensor[] all = Stream.concat(arguments.stream(), Stream.of(gradientCodes.get(needed)))
+                    .toArray(DeviceTensor[]::new);
+            return new Call(arguments, library.kernel("block_forward").callAllWithList(scope, states, all));
         }
 
         /** Frees what the mixer saved, and runs the MLP. The caller owns the layer's output. */

@@ -20,6 +20,12 @@ final class ActivationPlan {
     private static final int FP32 = 4;
     private static final int BF16 = 2;
 
+    /**
+     * On a CPU, the product of a chunk copies the LM head into another layout. The allowance for fragmentation covers
+     * the copy of a head up to this size.
+     */
+    private static final long LARGE_HEAD_BYTES = 1L << 28;
+
     private final ModelSpec spec;
     private final TrainSpec train;
     private final PassShape shape;
@@ -55,7 +61,11 @@ final class ActivationPlan {
         boolean general = spec.needsGeneralBlock(shape.length());
         BlockActivations blocks = new BlockActivations(spec, matmulBytes);
         long[] layerBytes = IntStream.range(0, spec.layers())
-                .mapToLong(layer -> general ? tokens * blocks.savedBytesPerToken(layer) : savedBytesPerLayer())
+                .mapToLong(layer -> general
+                        ? tokens
+                                * (blocks.savedBytesPerToken(layer)
+                                        + (onCpu() ? blocks.keptGraphBytesPerToken(layer, shape) : 0))
+                        : savedBytesPerLayer())
                 .toArray();
         long savedBytes =
                 Arrays.stream(layerBytes).skip(train.recomputeLayers()).sum();
@@ -158,7 +168,12 @@ final class ActivationPlan {
 
     /** The head's bytes: its input, norm and gradient, and one chunk. */
     private long lmHeadBytes() {
-        return tokens * d * FP32 * 3 + chunkBytes();
+        long headBytes = d * spec.vocabSize() * FP32;
+        return tokens * d * FP32 * 3 + chunkBytes() + (onCpu() && headBytes > LARGE_HEAD_BYTES ? headBytes : 0);
+    }
+
+    private boolean onCpu() {
+        return train.device() == TrainSpec.Device.CPU;
     }
 
     /** A chunk of logits with its copies, and any fp32 copy of the LM head. */

@@ -42,6 +42,28 @@ record BlockActivations(ModelSpec model, int matmulBytes) {
         return bytes;
     }
 
+    /**
+     * The bytes of attention's graph for each token, which a CPU keeps unless a window cuts the rows. Rows that share a
+     * prefix keep none.
+     */
+    long keptGraphBytesPerToken(int layer, PassShape shape) {
+        Block mixer = Block.of(model, layer).get(0);
+        int window = model.windowOf(layer);
+        boolean sharesPrompts = shape.tokens() < (long) shape.rows() * shape.length();
+        if (mixer.core() != Block.Core.ATTENTION || sharesPrompts || (window != 0 && shape.length() > window)) {
+            return 0;
+        }
+        AttentionSpec attention = model.attention();
+        long normed = attention.qkNorm() ? attention.queryWidth() + attention.kvWidth() : 0;
+        // the queries, keys, values and result for all query heads, and the gate with its product
+        return FP32 * (normed + attention.queryWidth() * (isGated(mixer) ? 6 : 4));
+    }
+
+    private boolean isGated(Block attention) {
+        return attention.inputWidth()
+                > model.attention().queryWidth() + 2 * model.attention().kvWidth();
+    }
+
     /** The largest temporaries of any block's backward pass: one core with its graph, and the frame's gradients. */
     long backwardBytes(PassShape shape) {
         long frameBytes = shape.tokens() * model.hiddenSize() * (3L * FP32 + 3L * matmulBytes);
@@ -100,9 +122,8 @@ record BlockActivations(ModelSpec model, int matmulBytes) {
         AttentionSpec attention = model.attention();
         long queries = attention.queryWidth();
         long normElements = attention.qkNorm() ? 2 * (queries + attention.kvWidth()) : 0;
-        boolean gated = block.inputWidth() > queries + 2 * attention.kvWidth();
         // the queries, the result in two layouts, and the gradients of the result, queries, keys and values
-        return FP32 * normElements + matmulBytes * queries * (gated ? 9 : 7);
+        return FP32 * normElements + matmulBytes * queries * (isGated(block) ? 9 : 7);
     }
 
     /** The keys and values for all query heads, and the masks. Each answer has a copy of a shared prompt's keys. */

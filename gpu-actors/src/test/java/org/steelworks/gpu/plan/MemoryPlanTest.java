@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
 import java.util.function.IntToLongFunction;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -66,6 +67,20 @@ class MemoryPlanTest {
                         + plan.activations()
                         + plan.fragmentation()
                         + plan.processOverhead());
+    }
+
+    /** 2^22 rows of 16 fp32 values are 256 MiB, which the allowance for fragmentation still covers. */
+    @Test
+    void aCpuCountsACopyOfALargeHead() {
+        TrainSpec train = trainSpec(TrainSpec.Precision.FP32, 0);
+        long[] activations = IntStream.of(1 << 22, (1 << 22) + 1)
+                .mapToObj(rows -> ParameterTable.of(
+                        TinyModels.withAllCores().toBuilder().vocabSize(rows).build()))
+                .mapToLong(large ->
+                        MemoryPlan.of(large, train, 1, 1, 8, null, 256, true).activations())
+                .toArray();
+
+        assertThat(activations[1] - activations[0]).isBetween(1L << 28, (1L << 28) + 1024);
     }
 
     @Test
