@@ -217,6 +217,21 @@ class LauncherTest {
         assertThat(jvmFlags(64, "node")).contains("-XX:ActiveProcessorCount=4");
     }
 
+    @Test
+    void shouldTurnOnAvx512WhereTheJvmWouldNot() throws Exception {
+        write("jdk/release", Files.readString(dir.resolve("jdk/release")) + "\nOS_ARCH=\"x86_64\"\n");
+        String cpu = "model\t\t: %d\nmodel name\t: Xeon\nflags\t\t: avx2 %s\n\n";
+
+        write("proc/cpuinfo", cpu.formatted(85, "avx512f avx512vl").repeat(2));
+        assertThat(jvmFlags(2, "serve")).contains("-XX:UseAVX=3");
+
+        write("proc/cpuinfo", cpu.formatted(85, "fma"));
+        assertThat(jvmFlags(2, "serve")).noneMatch(flag -> flag.contains("UseAVX"));
+
+        write("proc/cpuinfo", cpu.formatted(143, "avx512f avx512vl"));
+        assertThat(jvmFlags(2, "serve")).noneMatch(flag -> flag.contains("UseAVX"));
+    }
+
     private void removePasswdEntry() throws IOException {
         writeExecutable("bin/id", "echo 54321; [ \"$1\" = -u ]");
         environment.put("TMPDIR", dir.toString());

@@ -43,10 +43,10 @@ public final class WorkerJvm {
         arguments.add("-XX:MinHeapFreeRatio=10");
         arguments.addAll(cdsFlags());
         arguments.add("-Djava.net.preferIPv4Stack=true");
-        // the launcher corrects these two where the JVM would get them wrong
+        // the launcher corrects these three where the JVM would get them wrong
         arguments.add("-Duser.home=" + System.getProperty("user.home"));
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                .filter(flag -> flag.startsWith("-XX:ActiveProcessorCount="))
+                .filter(flag -> flag.startsWith("-XX:ActiveProcessorCount=") || flag.startsWith("-XX:UseAVX="))
                 .forEach(arguments::add);
         arguments.addAll(jvmFlags);
         arguments.add("-cp");
