@@ -17,9 +17,11 @@ import transformers
 from torch.nn import functional
 
 MODEL = "HuggingFaceTB/SmolLM2-135M-Instruct"
+GRANITE = "ibm-granite/granite-4.0-350m"
 FOLDER = Path(__file__).resolve().parent.parent / "ops/src/test/resources/real"
 QUESTION = "Explain in one sentence why the sky is blue."
 TUNED_QUESTION = "Who keeps the lighthouse of Orvell?"
+GRANITE_QUESTION = "Name the largest planet in one short sentence."
 MAX_NEW_TOKENS = 48
 BLOCK = 33
 # Greedy tokens can be compared exactly only where rounding cannot change the most likely one.
@@ -40,9 +42,9 @@ def user(text: str) -> Messages:
 class Model:
     """A fresh copy of the model in fp32, with the optimizer of the recipes."""
 
-    def __init__(self, learning_rate: float = 0.0) -> None:
-        self.tokenizer = transformers.AutoTokenizer.from_pretrained(MODEL)
-        self.network = transformers.AutoModelForCausalLM.from_pretrained(MODEL, torch_dtype=torch.float32)
+    def __init__(self, learning_rate: float = 0.0, name: str = MODEL) -> None:
+        self.tokenizer = transformers.AutoTokenizer.from_pretrained(name)
+        self.network = transformers.AutoModelForCausalLM.from_pretrained(name, torch_dtype=torch.float32)
         self.optimizer = torch.optim.AdamW(
             self.network.parameters(), lr=learning_rate, betas=(0.9, 0.95), eps=1e-8, weight_decay=0.0
         )
@@ -150,6 +152,7 @@ def main() -> None:
         "grpo": {"validation_answer": model.answer(rows("validation-prompts.jsonl")[0]["prompt"])["text"]},
         "sft": sft(),
         "dpo": dpo(),
+        "granite": {"model": GRANITE, "answer": Model(name=GRANITE).answer(GRANITE_QUESTION)},
     }
     rounded = json.loads(json.dumps(expected), parse_float=lambda text: round(float(text), 6))
     lines = ",\n".join(f"{json.dumps(key)}: {json.dumps(value)}" for key, value in rounded.items())

@@ -2,11 +2,17 @@ package org.steelworks.ops.cli.finetune;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -15,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.ops.cli.Steel;
+import org.steelworks.ops.cli.SteelProcess;
 import org.steelworks.ops.testkit.TinyModel;
 
 /** Takes tiny models of the general block through the commands, from a config.json to an export. */
@@ -22,6 +29,9 @@ import org.steelworks.ops.testkit.TinyModel;
 @Timeout(900)
 class GeneralBlockSystemTest {
     private static final int STEPS = 8;
+
+    /** It is longer than the windows. */
+    private static final String PROMPT = "The sum 3+4 is 7, as";
 
     private static final String QWEN3_5 =
             """
@@ -74,7 +84,7 @@ class GeneralBlockSystemTest {
     /** Together, these two families have every core. */
     @ParameterizedTest
     @ValueSource(strings = {QWEN3_5, LFM3})
-    void aFamilyGoesThroughEveryKindOfRun(String family) throws IOException {
+    void aFamilyGoesThroughEveryKindOfRun(String family) throws Exception {
         pretrainAndAdapt(family);
 
         Path dpo = train("dpo", "model: {init: merged}\ndata: {train: [{path: pairs.jsonl}]}");
@@ -108,12 +118,12 @@ class GeneralBlockSystemTest {
     }
 
     @Test
-    void gemma3IsPretrainedAdaptedAndExported() throws IOException {
+    void gemma3IsPretrainedAdaptedAndExported() throws Exception {
         pretrainAndAdapt(GEMMA3);
     }
 
     /** Leaves the adapted model in the folder {@code merged}. */
-    private void pretrainAndAdapt(String family) throws IOException {
+    private void pretrainAndAdapt(String family) throws Exception {
         Files.writeString(
                 folder.resolve("config.json"),
                 """
@@ -140,6 +150,38 @@ class GeneralBlockSystemTest {
         Path merged = folder.resolve("merged");
         Steel.ok("export", adapted, "--out", merged);
         assertThat(generate(merged)).isNotEmpty().isEqualTo(generate(adapted));
+        assertServesAsItGenerates(merged);
+    }
+
+    /** The second request continues from the cached prefix of the first. */
+    private void assertServesAsItGenerates(Path model) throws Exception {
+        String expected = Steel.json(
+                        "generate", model, "--prompt", PROMPT, "--greedy", "--max-new-tokens", 12, "--json")
+                .path("text")
+                .asText();
+        Path log = folder.resolve("serve.log");
+        Process server = SteelProcess.start(log, List.of(), List.of("serve", model, "--port=0"));
+        try {
+            await().forever()
+                    .until(() -> !server.isAlive() || Files.readString(log).contains("Ctrl-C stops"));
+            assertThat(log).content().contains("API   ");
+            String api = Files.readString(log).replaceAll("(?s).*API   (\\S+).*", "$1");
+            HttpRequest request = HttpRequest.newBuilder(URI.create(api + "/completions"))
+                    .POST(HttpRequest.BodyPublishers.ofString(
+                            "{\"prompt\": \"%s\", \"temperature\": 0, \"max_tokens\": 12}".formatted(PROMPT)))
+                    .build();
+            for (int i = 0; i < 2; i++) {
+                String body = HttpClient.newHttpClient()
+                        .send(request, HttpResponse.BodyHandlers.ofString())
+                        .body();
+                assertThat(Steel.JSON.readTree(body).at("/choices/0/text").asText())
+                        .as(body)
+                        .isNotEmpty()
+                        .isEqualTo(expected);
+            }
+        } finally {
+            server.destroyForcibly().waitFor();
+        }
     }
 
     private Path train(String kind, String keys) throws IOException {
@@ -170,16 +212,7 @@ class GeneralBlockSystemTest {
         assertThat(plan.findPath("step_seconds").asDouble()).as("%s", plan).isPositive();
     }
 
-    /** The prompt is longer than the windows. */
     private static String generate(Path model) {
-        return Steel.ok(
-                "generate",
-                model,
-                "--prompt",
-                "The sum 3+4 is 7, as",
-                "--greedy",
-                "--ignore-eos",
-                "--max-new-tokens",
-                12);
+        return Steel.ok("generate", model, "--prompt", PROMPT, "--greedy", "--ignore-eos", "--max-new-tokens", 12);
     }
 }

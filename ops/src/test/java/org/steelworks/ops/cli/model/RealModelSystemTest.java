@@ -25,7 +25,7 @@ import org.steelworks.ops.cli.TrainedRun;
 
 /**
  * Tests generation, SFT, DPO, GRPO and evaluation against transformers on SmolLM2-135M-Instruct, loaded by its hub
- * name. {@code tools/make_real_model_cases.py} computes the expected values. Run by {@code steel test --real}.
+ * name, and a short fine-tuning of Granite. {@code tools/make_real_model_cases.py} computes the expected values. Run by {@code steel test --real}.
  */
 @Tag("real")
 class RealModelSystemTest {
@@ -160,6 +160,42 @@ class RealModelSystemTest {
                         .isCloseTo(choiceLogprobs.get(question).get(choice).asDouble(), within(LOSS_TOLERANCE));
             }
         }
+    }
+
+    /** Granite 4.0 runs on the general block. Twelve steps on short orders teach it the form of the answers. */
+    @Test
+    void graniteAnswersAsInTransformersAndLearnsTheOrders() throws Exception {
+        String granite = expected.at("/granite/model").asText();
+        assertAnswer(granite, expected.at("/granite/answer"));
+        steel("data", "example", "--task", "orders", folder);
+        List<String> rows = Files.readAllLines(folder.resolve("orders.csv"));
+        Path heldOut = Files.write(folder.resolve("held-out.csv"), rows.subList(0, 9));
+        List<String> trained = new ArrayList<>(rows.subList(9, 200));
+        trained.add(0, rows.get(0));
+        Path orders = Files.write(folder.resolve("orders.csv"), trained);
+        Path out = folder.resolve("sft");
+
+        steel(
+                "finetune",
+                granite,
+                "--data",
+                orders,
+                "--validation",
+                heldOut,
+                "--out",
+                out,
+                "--lora",
+                "--set=train.steps=12",
+                "--set=train.global_batch=4",
+                "--set=train.micro_batch=4");
+
+        JsonNode summary = JSON.readTree(out.resolve("summary.json").toFile());
+        assertThat(numericField(summary, "loss_after")).isLessThan(numericField(summary, "loss_before") / 4);
+        String answer = steel(
+                "generate", out.resolve("model"), "--chat", "--greedy", "--prompt", "Two small teas for Ada, to go.");
+        assertThat(JSON.readTree(answer).path("name").asText()).as(answer).isEqualTo("Ada");
+        steel("export", out.resolve("model"), "--format=gguf", "--dtype=q8_0", "--out", folder.resolve("cafe.gguf"));
+        assertThat(folder.resolve("cafe.gguf")).isNotEmptyFile();
     }
 
     private void assertAnswer(Object modelArgument, JsonNode answer) throws Exception {
