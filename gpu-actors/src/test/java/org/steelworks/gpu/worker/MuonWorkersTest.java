@@ -1,6 +1,5 @@
 package org.steelworks.gpu.worker;
 
-import org.steelworks.gpu.fixture.BlockModels;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -16,6 +15,7 @@ import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.MuonSpec;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.fixture.BlockModels;
 import org.steelworks.gpu.fixture.MuonSetups;
 import org.steelworks.gpu.fixture.TinyModels;
 
