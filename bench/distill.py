@@ -49,10 +49,11 @@ def chats(count: int) -> list[list[Json]]:
 
 def steel(a: argparse.Namespace, on_policy: bool) -> Json:
     micro_batch = BATCH if on_policy else BATCH // 2
+    sampling = {"on_policy": 1, "beta": 1, "new_tokens": NEW_TOKENS} if on_policy else {}
     recipe = {
         "kind": "sft",
         "model": {"init": a.student},
-        "distill": {"teacher": a.teacher} | ({"on_policy": 1, "beta": 1, "new_tokens": NEW_TOKENS} if on_policy else {}),
+        "distill": {"teacher": a.teacher} | sampling,
         "data": {"train": [{"path": "chats.jsonl"}], "sequence_length": LENGTH, "order": "sequential"},
         "train": {
             "steps": a.steps + 1,
@@ -88,7 +89,8 @@ def trl(a: argparse.Namespace, on_policy: bool) -> Json:
     marks: list[float] = []
     clock: Any = TrainerCallback()
     clock.on_step_end = lambda *_, **__: marks.append(time.perf_counter())
-    student, teacher = (AutoModelForCausalLM.from_pretrained(name, dtype=torch.float32) for name in (a.student, a.teacher))
+    student = AutoModelForCausalLM.from_pretrained(a.student, dtype=torch.float32)
+    teacher = AutoModelForCausalLM.from_pretrained(a.teacher, dtype=torch.float32)
     rows = [{"prompt": chat[:1]} if on_policy else {"messages": chat} for chat in chats(BATCH * (a.steps + 1))]
     micro_batch = BATCH if on_policy else BATCH // 2
     with tempfile.TemporaryDirectory() as folder:
