@@ -149,6 +149,7 @@ class RoleTableTest {
             new Key("sft", "model.tokenizer", AccessKind.READS_FOLDER),
             new Key("sft", "data.train", AccessKind.READS_FILE, SOURCES),
             new Key("sft", "data.validation", AccessKind.READS_FOLDER, SOURCES),
+            new Key("sft", "distill.teacher", AccessKind.READS_FOLDER),
             new Key("sft", "fork.run", AccessKind.READS_FOLDER),
             new Key("dpo", "dpo.reference", AccessKind.READS_FOLDER),
             new Key("grpo", "grpo.reward.command", AccessKind.RUNS),
