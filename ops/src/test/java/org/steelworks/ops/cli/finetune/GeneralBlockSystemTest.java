@@ -168,7 +168,8 @@ class GeneralBlockSystemTest {
             String api = Files.readString(log).replaceAll("(?s).*API   (\\S+).*", "$1");
             HttpRequest request = HttpRequest.newBuilder(URI.create(api + "/completions"))
                     .POST(HttpRequest.BodyPublishers.ofString(
-                            "{\"prompt\": \"%s\", \"temperature\": 0, \"max_tokens\": 12}".formatted(PROMPT)))
+                            "{\"prompt\": \"%s\", \"temperature\": 0, \"repetition_penalty\": 1, \"max_tokens\": 12}"
+                                    .formatted(PROMPT)))
                     .build();
             for (int i = 0; i < 2; i++) {
                 String body = HttpClient.newHttpClient()
