@@ -200,6 +200,13 @@ public final class LocalTraining {
             if (mirror != null && finalStatus.state() == JobState.SUCCEEDED && !progress.hadEvents()) {
                 new ConsoleMirror(command).syncFinished(folder, mirror);
             }
+            if (finalStatus.state() == JobState.SUCCEEDED && !progress.hadEvents()) {
+                RepeatedSteps.of(
+                                folder,
+                                RunFolder.checkpoints(folder, recipe.training().checkpoint()))
+                        .warningAfterSuccess(folder)
+                        .ifPresent(command.commandLine().getErr()::println);
+            }
             return exitCode(command, finalStatus);
         } catch (ShutdownSignals.ShutdownRequested interruption) {
             command.commandLine().getErr().println("Interrupted; continue with " + resumeOption(command, folder));

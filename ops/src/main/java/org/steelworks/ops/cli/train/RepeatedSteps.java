@@ -36,4 +36,13 @@ public record RepeatedSteps(long checkpointStep, long completedSteps) {
                 : "steps " + (checkpointStep + 1) + " to " + completedSteps + " are";
         return Optional.of(from + ": " + steps + " computed again (checkpoint.every_steps limits how many)");
     }
+
+    /** Returns a warning for a run that has succeeded, if the checkpoint of its last step has been deleted since. */
+    Optional<String> warningAfterSuccess(Path run) {
+        return completedSteps <= checkpointStep
+                ? Optional.empty()
+                : Optional.of("warning: the run had already ended, so nothing was computed again. The checkpoint of its"
+                        + " last step is missing. Name the model as " + run + "@" + completedSteps
+                        + ", which rebuilds that step");
+    }
 }

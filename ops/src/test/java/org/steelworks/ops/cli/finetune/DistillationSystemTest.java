@@ -121,7 +121,11 @@ class DistillationSystemTest {
         Files.move(folder.resolve("wise"), folder.resolve("moved"));
         assertThat(Steel.expectFailure("train", recipe, "--dir", run, "--resume", "--set", "distill.teacher=other"))
                 .contains("distill.teacher", "differs from");
-        Steel.ok("train", recipe, "--dir", run, "--resume", "--workers", 1, "--set", "distill.teacher=moved");
+        Object[] resume = {"train", recipe, "--dir", run, "--resume", "--workers", 1, "--set", "distill.teacher=moved"};
+        assertThat(CliRun.of(resume).err()).contains("checkpoint of its last step is missing", run + "@" + STEPS);
+        // Without its journal, the node does not know that the job has ended.
+        Disk.delete(run.resolve("node"));
+        Steel.ok(resume);
         assertThat(Steel.hash(run)).isEqualTo(hash);
 
         // The mixture has other kernels than the first teacher.
