@@ -76,6 +76,9 @@ def attention_inputs(
         q, k = self.rotated(q.float(), cos, sin), self.rotated(k.float(), cos, sin)
     if query_scale.numel() != 0:
         q = q * query_scale.unsqueeze(-1)
+    if z.is_cuda and W % 8 != 0:
+        # CUDA's attention needs heads that start at multiples of 16 bytes, which a gate's columns may prevent.
+        q, k, v = q.contiguous(), k.contiguous(), v.contiguous()
     dtype = torch.float32 if self.needs_upcast(z, dims) else z.dtype
     return [q.to(dtype), k.to(dtype), v.to(dtype), gate]
 

@@ -121,7 +121,7 @@ record BlockActivations(ModelSpec model, int matmulBytes) {
     private long attentionBytesPerToken(Block block) {
         AttentionSpec attention = model.attention();
         long queries = attention.queryWidth();
-        long normElements = attention.qkNorm() ? 2 * (queries + attention.kvWidth()) : 0;
+        long normElements = attention.qkNorm() ? queries + attention.kvWidth() : 0;
         // the queries, the result in two layouts, and the gradients of the result, queries, keys and values
         return FP32 * normElements + matmulBytes * queries * (isGated(block) ? 9 : 7);
     }
