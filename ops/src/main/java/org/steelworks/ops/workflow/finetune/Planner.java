@@ -8,7 +8,6 @@ import java.io.Writer;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -18,7 +17,6 @@ import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
 import org.steelworks.core.hub.DataPart;
 import org.steelworks.core.hub.HubPart;
-import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.TemplateDefault;
 import org.steelworks.core.spec.ClusterSpec;
@@ -32,17 +30,14 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.finetune.example.ExampleSplit;
-import org.steelworks.data.read.input.DisplayName;
 import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.ShardIndex;
-import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.gpu.plan.OverheadPlan;
 import org.steelworks.ops.run.export.ModelExporter;
 import org.steelworks.ops.run.export.UntrainedTokens;
 import org.steelworks.ops.run.files.StartingModel;
 import org.steelworks.ops.run.finetune.ReferenceAnswerCheck;
 import org.steelworks.ops.run.finetune.UntrainedEos;
-import org.steelworks.ops.run.tokens.TeacherTokens;
 import org.steelworks.ops.workflow.train.LocalDevices;
 
 /**
@@ -59,12 +54,7 @@ final class Planner {
 
     private static final int MIN_EXAMPLES_FOR_EMPTY_SYSTEM = 200;
 
-    /** The length of completions if the starting model is too large to try on this machine. */
-    private static final int ASSUMED_NEW_TOKENS = 256;
-
     private static final int COMPLETIONS = 8;
-    private static final String WEIGHT = "distill.weight";
-    private static final String NEW_TOKENS = "distill.new_tokens";
 
     private final FinetuneConsole console;
     private final Request request;
@@ -73,6 +63,8 @@ final class Planner {
     private final boolean deviceRequested;
     private final DraftReader reader;
     private final DocumentReader documents;
+    private final ModelTrials trials;
+    private final TeacherPlanner teacherPlanner;
     private final Consumer<String> log;
     private final DoubleSupplier clock;
     private RecipeDraft draft = new RecipeDraft();
@@ -85,9 +77,6 @@ final class Planner {
 
     /** Whether the data has prompts without answers, which a student answers for its teacher. */
     private boolean barePrompts;
-
-    /** The time that the starting model took to answer. The exported model will take about as long. */
-    private double answerSeconds;
 
     /** Recipe overrides that apply only while measuring. */
     private List<String> probeOverrides = List.of();
@@ -118,6 +107,8 @@ final class Planner {
                 folder,
                 Stream.concat(request.settings().stream(), workerSettings.stream())
                         .toList());
+        this.trials = new ModelTrials(reader, local, clock);
+        this.teacherPlanner = new TeacherPlanner(reader, trials);
         this.log = console::println;
         this.documents = new DocumentReader(request.reading(), log);
     }
@@ -128,7 +119,7 @@ final class Planner {
         if (kind == RunKind.PRETRAIN) {
             DocumentSplit split = DocumentSplit.write(documents, layout, validation(), folder.split());
             log.accept("Data:   plain text, so continued pretraining");
-            checkTeacherForDocuments();
+            teacherPlanner.checkForDocuments(draft);
             FirstExample.ofDocuments(split).forEach(log);
         } else {
             ExampleSplit split = splitExamples(layout);
@@ -147,53 +138,8 @@ final class Planner {
         layout.roles().lines().forEach(log);
         kind = kind(layout.content());
         draft = draft.with("kind", kind.key()).withText("model.init", request.model());
-        addTeacher();
+        draft = teacherPlanner.addTo(draft, kind, barePrompts);
         return layout;
-    }
-
-    private void addTeacher() {
-        if (request.sets(FixedRecipeKeys.TEACHER) || (!request.hasTeacher() && request.sets("distill"))) {
-            throw new IllegalArgumentException("name the teacher with --teacher, and give each other key of distill"
-                    + " by itself, as in --set distill.weight=0.5");
-        }
-        if (!request.hasTeacher()) {
-            return;
-        }
-        if (kind.hasPairs()) {
-            throw new IllegalArgumentException("--teacher needs examples, documents or prompts, but the data has"
-                    + " preference pairs: name the chosen answer's column with --answer, or omit --teacher");
-        }
-        draft = draft.withText(FixedRecipeKeys.TEACHER, request.teacher());
-        if (barePrompts) {
-            // The reverse KL makes a student avoid the tokens that its teacher would not choose.
-            draft = draft.with("distill.on_policy", 1).with("distill.beta", 1).with(WEIGHT, 1);
-        }
-    }
-
-    /** Refuses a teacher with another tokenizer. It needs no weights. */
-    private void checkTeacher(Recipe recipe) throws IOException {
-        if (request.hasTeacher()) {
-            console.localModel(Path.of(request.teacher()), HubPart.TOKENIZER);
-            TeacherTokens.check(recipe.training()).forEach(warning -> log.accept("warning: " + warning.text()));
-            log.accept(String.format(
-                    Locale.ROOT,
-                    "Teacher: %s with %,d parameters, distilled on %s",
-                    DisplayName.of(request.teacher()),
-                    TeacherRule.parameters(
-                            recipe.training().train().distill().orElseThrow().teacher()),
-                    recipe.training().traits().hasRollouts() ? "answers that the student samples" : "the given text"));
-        }
-    }
-
-    /** A fine-tuning recipe finds the tokenizer of any starting model, before that is exported or the text is packed. */
-    private void checkTeacherForDocuments() throws IOException {
-        if (request.hasTeacher()) {
-            Recipe recipe = new DraftReader(console, request, folder, List.of())
-                    .read(draft.with("kind", RunKind.SFT.key())
-                            .withPath("data.train", OutputFolder.SPLIT + "/" + ExampleSplit.TRAIN));
-            console.downloadTokenizer(recipe);
-            checkTeacher(recipe);
-        }
     }
 
     private void showFirstExample(ExampleLengths lengths) {
@@ -225,13 +171,13 @@ final class Planner {
             // All input is validated by now.
             console.note("Answering held-out questions with the starting model"
                     + (request.hasTeacher() ? " and the teacher" : ""));
-            initialAnswers(initialRecipe.training());
+            trials.initialAnswers(initialRecipe.training());
         }
         if (request.hasTeacher()) {
-            costs = withWeight(costs, initialRecipe.training(), rule.data());
+            costs = teacherPlanner.withWeight(costs, initialRecipe.training(), rule.data(), barePrompts);
         }
         if (local) {
-            choice = rule.choose(costs, request.seconds(), startupSeconds + elapsedSeconds() + answerSeconds);
+            choice = rule.choose(costs, request.seconds(), startupSeconds + elapsedSeconds() + trials.answerSeconds());
         }
         requireDisk(reader.read(costs.draftForShape(choice.shape())).training());
         describeGpus(costs, choice.shape());
@@ -249,52 +195,12 @@ final class Planner {
         if (!request.setsLength()) {
             choice.timeWarnings().forEach(log);
         }
-        new PlanWriter(reader, costs, local, clock, log).write(rule, choice, startupSeconds, answerSeconds);
+        new PlanWriter(reader, costs, local, clock, log).write(rule, choice, startupSeconds, trials.answerSeconds());
         Files.deleteIfExists(folder.split().resolve(SAMPLE));
     }
 
     private StepCosts costs() {
         return new StepCosts(reader, hardware, draft, probeOverrides, kind, layers, cpuWorkers);
-    }
-
-    /** Whether this machine can try the starting model. One that trains here always can. */
-    private boolean canTry(RunSpec.Training run) {
-        return local || HeldOutQuestions.fitsCpu(run.model().spec());
-    }
-
-    private ModelDevice inferenceDevice(RunSpec.Training run) {
-        return local
-                ? LocalDevices.forInference(run)
-                : ModelDevice.cpu(Runtime.getRuntime().availableProcessors());
-    }
-
-    /** Returns empty if this machine cannot try both models. */
-    private Optional<HeldOutAnswers> teacherAnswers(RunSpec.Training run) throws IOException {
-        return canTry(run)
-                ? new HeldOutQuestions(folder, run).teacherAnswers(console, inferenceDevice(run), initialAnswers(run))
-                : Optional.empty();
-    }
-
-    /** Measures the teacher, and chooses how much it counts beside the given text. */
-    private StepCosts withWeight(StepCosts costs, RunSpec.Training run, FinetuneRule.Data data) throws IOException {
-        Optional<HeldOutLoss> teacherLoss = teacherAnswers(run).map(HeldOutAnswers::loss);
-        if (barePrompts || request.sets(WEIGHT)) {
-            return costs;
-        }
-        TeacherRule.Weight weight = teacherLoss.isPresent()
-                ? TeacherRule.weight(
-                        teacherLoss.get().mean(), initialAnswers(run).loss().mean(), data.hasShortAnswers())
-                : TeacherRule.UNMEASURED;
-        log.accept(weight.line());
-        return costs.with(WEIGHT, weight.value());
-    }
-
-    private HeldOutAnswers initialAnswers(RunSpec.Training run) throws IOException {
-        double start = elapsedSeconds();
-        HeldOutAnswers answers =
-                new HeldOutQuestions(folder, run).initialAnswers(console, inferenceDevice(run), request.seconds());
-        answerSeconds += elapsedSeconds() - start;
-        return answers;
     }
 
     private void requireDisk(RunSpec.Training run) throws IOException {
@@ -340,7 +246,7 @@ final class Planner {
                     "--thinking needs questions or conversations, but the data is plain text: omit --thinking");
         }
         DocumentSplit split = DocumentSplit.write(documents, layout, validation, folder.split());
-        checkTeacherForDocuments();
+        teacherPlanner.checkForDocuments(draft);
         Path modelDir = console.localModel(Path.of(request.model()), HubPart.TOKENIZER);
         String init = request.model();
         String config =
@@ -420,7 +326,7 @@ final class Planner {
                 List.of("data.train=[{path: " + OutputFolder.SPLIT + "/" + SAMPLE + "}]", "data.validation=[]");
         Recipe recipe = measuringRecipe(SAMPLE);
         console.downloadTokenizer(recipe);
-        checkTeacher(recipe);
+        teacherPlanner.check(recipe);
         draft = draft.with("data.template", recipe.training().examples().template());
         return recipe;
     }
@@ -462,10 +368,18 @@ final class Planner {
                         ExampleLengths.ofUsable(
                                         measuringRecipe(ExampleSplit.HELD_OUT).training())
                                 .sortedLengths()));
+        SamplingPlanner sampling = new SamplingPlanner(reader, trials);
         if (kind.readsPromptsOnly()) {
-            chooseSampling(rule.maxLength(), lengths);
+            apply(sampling.forRewards(draft, rule.maxLength(), lengths));
         } else if (recipe.training().traits().hasRollouts()) {
-            return withSampledAnswers(rule);
+            int contextLength = rule.model().contextLength();
+            SamplingPlanner.Choice choice = sampling.forStudent(draft, contextLength, barePrompts);
+            apply(choice);
+            return new FinetuneRule(
+                    rule.model(),
+                    rule.data().withSampledAnswers(choice.newTokens(), contextLength),
+                    rule.method(),
+                    rule.choosesLayers());
         }
         return rule;
     }
@@ -561,71 +475,10 @@ final class Planner {
         return shorter;
     }
 
-    /**
-     * Chooses GRPO's temperature and completion length from the initial model's own completions. The reference answers
-     * may be bare numbers, so their length is no guide.
-     */
-    private void chooseSampling(int promptTokens, ExampleLengths prompts) throws IOException {
-        RunSpec.Training run = reader.read(draft.with("grpo.prompt_tokens", 1).with("grpo.new_tokens", 1))
-                .training();
-        int availableTokens = Math.max(1, run.model().spec().maxPositions() - promptTokens);
-        if (!canTry(run)) {
-            int assumed = Math.min(availableTokens, ASSUMED_NEW_TOKENS);
-            log.accept("Sample: up to " + assumed + " tokens, because the model is too large to try on this machine");
-            draft = draft.with("grpo.temperature", 1.0).with("grpo.new_tokens", assumed);
-            return;
-        }
-        HeldOutAnswers initialAnswers = initialAnswers(run);
-        double temperature = FinetuneRule.temperature(initialAnswers.confidence());
-        if (temperature > 1) {
-            log.accept(String.format(
-                    Locale.ROOT,
-                    "Sample: at temperature %.0f, because the model hardly varies its answers and GRPO learns from differences",
-                    temperature));
-        }
-        draft = draft.with("grpo.temperature", temperature);
-        IntSummaryStatistics tokens = initialAnswers.answers().stream()
-                .mapToInt(HeldOutAnswers.Answer::tokens)
-                .summaryStatistics();
-        draft = draft.with("grpo.new_tokens", Math.min(availableTokens, withMargin(tokens)));
-        probeOverrides = Stream.concat(
-                        probeOverrides.stream(),
-                        Stream.of(
-                                "grpo.prompt_tokens=" + Math.min(promptTokens, Math.round(prompts.mean())),
-                                "grpo.new_tokens=" + Math.min(availableTokens, 1 + Math.round(tokens.getAverage()))))
+    private void apply(SamplingPlanner.Choice sampling) {
+        draft = sampling.draft();
+        probeOverrides = Stream.concat(probeOverrides.stream(), sampling.probeOverrides().stream())
                 .toList();
-    }
-
-    private static int withMargin(IntSummaryStatistics answerTokens) {
-        return Math.max(0, answerTokens.getMax()) * 5 / 4 + 8;
-    }
-
-    /** Chooses the length of the answers that a student samples, from its first answers and those of its teacher. */
-    private FinetuneRule withSampledAnswers(FinetuneRule rule) throws IOException {
-        RunSpec.Training run =
-                reader.read(draft.with("data.sequence_length", 1)).training();
-        int contextLength = rule.model().contextLength();
-        int newTokens = ASSUMED_NEW_TOKENS;
-        if (canTry(run)) {
-            IntSummaryStatistics tokens = Stream.concat(Stream.of(initialAnswers(run)), teacherAnswers(run).stream())
-                    .flatMap(answers -> answers.answers().stream())
-                    .mapToInt(HeldOutAnswers.Answer::tokens)
-                    .summaryStatistics();
-            newTokens = withMargin(tokens);
-            probeOverrides = Stream.concat(
-                            probeOverrides.stream(),
-                            Stream.of(NEW_TOKENS + "=" + (1 + Math.round(tokens.getAverage()))))
-                    .toList();
-        }
-        newTokens = (int) reader.userDraft().count(NEW_TOKENS).orElse(Math.min(contextLength, newTokens));
-        draft = draft.with(NEW_TOKENS, newTokens);
-        log.accept("Sample: answers of up to " + newTokens + " tokens"
-                + (barePrompts ? ", which the teacher judges with the reverse KL" : ""));
-        return new FinetuneRule(
-                rule.model(),
-                rule.data().withSampledAnswers(newTokens, contextLength),
-                rule.method(),
-                rule.choosesLayers());
     }
 
     /** Falls back to the CPU if no GPU kernel supports the model or its teacher, unless the user asked for a GPU. */
