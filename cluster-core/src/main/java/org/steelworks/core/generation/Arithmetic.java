@@ -7,7 +7,6 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
-import org.steelworks.core.spec.RunTraits;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
@@ -138,7 +137,7 @@ public enum Arithmetic {
      * @param objective null for pretraining
      */
     public Arithmetic forRun(ModelSpec model, ObjectiveSpec objective) {
-        RunKind kind = RunTraits.of(objective).kind();
+        RunKind kind = RunKind.ofObjective(objective);
         return switch (this) {
             case V1 -> V1;
             case V2 -> kind.comparesAnswers() ? V2 : V1;

@@ -7,7 +7,6 @@ import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
-import org.steelworks.core.spec.RunTraits;
 
 /** Lists the kernels that a run's training and validation steps depend on. */
 public final class TrainingKernels {
@@ -50,7 +49,7 @@ public final class TrainingKernels {
                 DecoderLayer.dense(model)
                         ? List.of("dense_forward", "dense_backward")
                         : List.of("mixture_matrices", "mixture_forward", "mixture_backward"));
-        RunKind kind = RunTraits.of(objective).kind();
+        RunKind kind = RunKind.ofObjective(objective);
         if (kind.isFineTuning()) {
             kernels.addAll(
                     switch (kind) {

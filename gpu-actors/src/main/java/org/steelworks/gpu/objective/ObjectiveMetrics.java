@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.reward.AnswerDigest;
-import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunTraits;
 
@@ -14,8 +13,8 @@ public final class ObjectiveMetrics {
     private ObjectiveMetrics() {}
 
     /** Returns the digest of a step's answers and rewards, or null if the run has no rewards. */
-    public static Digest128 answerDigest(ObjectiveSpec objective, List<Double> sums) {
-        if (!RunTraits.of(objective).kind().hasRewards() || sums.isEmpty()) {
+    public static Digest128 answerDigest(RunTraits run, List<Double> sums) {
+        if (!run.kind().hasRewards() || sums.isEmpty()) {
             return null;
         }
         int first = GrpoLoss.Metric.DIGEST.ordinal();
@@ -25,20 +24,18 @@ public final class ObjectiveMetrics {
     /**
      * Returns the metrics by name, in logging order.
      *
-     * @param objective the run's objective, or null for pretraining
      * @param sums the metric sums over the step
      */
-    public static Map<String, Double> of(ObjectiveSpec objective, List<Double> sums) {
+    public static Map<String, Double> of(RunTraits run, List<Double> sums) {
         Map<String, Double> metrics = new LinkedHashMap<>();
         if (sums.isEmpty()) {
             return metrics;
         }
-        RunKind kind = RunTraits.of(objective).kind();
+        RunKind kind = run.kind();
         if (kind.imitatesAnswers()) {
             metrics.put("learnt_tokens", sums.get(0));
         }
-        // Without a teacher, these kinds have at most one sum.
-        if (kind.hasCrossEntropyLoss() && sums.size() == DistillMetric.values().length) {
+        if (run.hasTeacher()) {
             addDistillation(metrics, sums);
         }
         if (kind.hasPairs()) {

@@ -3,7 +3,6 @@ package org.steelworks.gpu.plan;
 import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.model.VectorKind;
-import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunTraits;
@@ -36,7 +35,7 @@ public record PassShape(
      * @param length the sequence length
      */
     public static PassShape of(ModelSpec model, TrainSpec train, ObjectiveSpec objective, int length) {
-        RunTraits traits = RunTraits.of(objective);
+        RunTraits traits = RunTraits.of(objective, train);
         boolean hasReference = traits.needsReferenceModel();
         if (traits.kind().readsPromptsOnly()) {
             ObjectiveSpec.Grpo grpo = objective.grpo();
@@ -51,8 +50,7 @@ public record PassShape(
         // With precomputed reference log-probabilities, each pass has one pair. Assume no saving from its shared
         // prompt, which may be short.
         int rows = !traits.kind().hasPairs() ? train.microBatch() : hasReference ? 2 * train.microBatch() : 2;
-        long sampledAnswers =
-                train.distill().filter(DistillSpec::samplesAnswers).isPresent() ? rows : 0;
+        long sampledAnswers = traits.hasRollouts() ? rows : 0;
         return new PassShape(
                 rows, length, (long) rows * length, (long) rows * length, false, hasReference, sampledAnswers);
     }

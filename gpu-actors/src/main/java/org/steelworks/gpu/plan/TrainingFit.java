@@ -72,7 +72,7 @@ public record TrainingFit(
     }
 
     private RunTraits traits() {
-        return RunTraits.of(objective);
+        return RunTraits.of(objective, train);
     }
 
     private DevicePlan plan(int positions, int logitRows) {

@@ -62,7 +62,7 @@ final class Distillation implements AutoCloseable {
             return new Result(
                     loss,
                     ObjectiveMetrics.of(
-                            setup.objective(),
+                            setup.traits(),
                             Arrays.stream(loss.metricSums()).boxed().toList()),
                     gradient.tensors());
         }

@@ -10,7 +10,6 @@ import org.steelworks.core.spec.Keyed;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
-import org.steelworks.core.spec.RunTraits;
 import org.steelworks.core.spec.Thinking;
 
 /** Reads and validates a recipe's fine-tuning keys: the data and the objective of SFT, DPO and GRPO. */
@@ -33,7 +32,7 @@ final class FineTuningKeys {
      */
     static void checkModel(RunKind kind, RecipeValues values, ModelSpec spec) {
         boolean mixesPositions = spec.feedForward().mixesPositions();
-        if (mixesPositions && RunTraits.of(objective(kind, values)).hasRollouts()) {
+        if (mixesPositions && kind.readsPromptsOnly()) {
             values.addContradiction(
                     "kind",
                     "the model's " + spec.feedForward().kind().key()

@@ -30,6 +30,11 @@ public enum RunKind implements Keyed {
         return Keyed.find(RunKind.class, key);
     }
 
+    /** @param objective null for pretraining */
+    public static RunKind ofObjective(ObjectiveSpec objective) {
+        return objective == null ? PRETRAIN : objective.kind();
+    }
+
     /**
      * Parses the kind of a stored or remote job. An unknown kind, written by a newer build, is treated as
      * {@link #PRETRAIN}.

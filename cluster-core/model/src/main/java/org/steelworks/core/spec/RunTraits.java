@@ -39,7 +39,7 @@ public record RunTraits(
 
     /** @param objective null for pretraining */
     public static RunTraits of(ObjectiveSpec objective, TrainSpec train) {
-        RunTraits plain = of(objective);
+        RunTraits plain = withoutTeacher(objective);
         return train.distill()
                 .map(distill -> new RunTraits(
                         plain.kind,
@@ -52,12 +52,8 @@ public record RunTraits(
                 .orElse(plain);
     }
 
-    /**
-     * Returns the traits that an objective has without a teacher.
-     *
-     * @param objective null for pretraining
-     */
-    public static RunTraits of(ObjectiveSpec objective) {
+    /** @param objective null for pretraining */
+    static RunTraits withoutTeacher(ObjectiveSpec objective) {
         if (objective == null) {
             return new RunTraits(RunKind.PRETRAIN, 1, 0, false, false, List.of());
         }

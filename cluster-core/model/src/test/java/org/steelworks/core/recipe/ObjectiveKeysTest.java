@@ -15,7 +15,6 @@ import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
-import org.steelworks.core.spec.RunTraits;
 import org.steelworks.core.testkit.TestModels;
 
 class ObjectiveKeysTest {
@@ -32,20 +31,6 @@ class ObjectiveKeysTest {
                 .read(text, "recipe.yaml", folder, new Overrides(List.of(options), Map.of()))
                 .training()
                 .objective();
-    }
-
-    @Test
-    void shouldReportWhichObjectivesNeedAReferenceModel() throws Exception {
-        assertThat(RunTraits.of(readDpoObjective()).needsReferenceModel()).isFalse();
-        assertThat(RunTraits.of(readDpoObjective("dpo.keep_reference=false")).needsReferenceModel())
-                .isTrue();
-        assertThat(RunTraits.of(RecipeReader.objective(RunKind.GRPO, List.of())).needsReferenceModel())
-                .isTrue();
-        assertThat(RunTraits.of(RecipeReader.objective(RunKind.GRPO, List.of("grpo.kl=0")))
-                        .needsReferenceModel())
-                .isFalse();
-        assertThat(RunTraits.of(RecipeReader.objective(RunKind.SFT, List.of())).needsReferenceModel())
-                .isFalse();
     }
 
     @Test

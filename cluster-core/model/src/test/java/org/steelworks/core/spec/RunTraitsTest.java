@@ -22,7 +22,8 @@ class RunTraitsTest {
 
     @Test
     void shouldNeedOnlyTheModelForPretrainingAndSft() {
-        assertThat(RunTraits.of(null)).isEqualTo(new RunTraits(RunKind.PRETRAIN, 1, 0, false, false, List.of()));
+        assertThat(RunTraits.withoutTeacher(null))
+                .isEqualTo(new RunTraits(RunKind.PRETRAIN, 1, 0, false, false, List.of()));
         assertThat(traits(RunKind.SFT)).isEqualTo(new RunTraits(RunKind.SFT, 1, 0, false, false, List.of()));
         assertThat(traits(RunKind.SFT).hasRollouts()).isFalse();
     }
@@ -47,6 +48,7 @@ class RunTraitsTest {
         assertThat(traits.hasRollouts()).isTrue();
         assertThat(traits.runsRewardProgram()).isTrue();
         assertThat(traits(RunKind.GRPO).runsRewardProgram()).isFalse();
+        assertThat(traits(RunKind.GRPO).needsReferenceModel()).isTrue();
     }
 
     private static List<RunKind> kinds(Predicate<RunKind> question) {
@@ -54,6 +56,6 @@ class RunTraitsTest {
     }
 
     private static RunTraits traits(RunKind kind, String... overrides) {
-        return RunTraits.of(RecipeReader.objective(kind, List.of(overrides)));
+        return RunTraits.withoutTeacher(RecipeReader.objective(kind, List.of(overrides)));
     }
 }

@@ -13,7 +13,6 @@ import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.spec.ExamplesSpec.LossScope;
 import org.steelworks.core.spec.ExamplesSpec.OverlengthPolicy;
 import org.steelworks.core.spec.RunKind;
-import org.steelworks.core.spec.RunTraits;
 import org.steelworks.data.finetune.example.ChatEncoder.Encoded;
 import org.steelworks.data.finetune.row.ChatMarkers;
 import org.steelworks.data.finetune.row.Example;
@@ -83,7 +82,7 @@ final class ExampleEncoder {
         this.overlengthPolicy = request.examples().tooLong();
         this.takesBarePrompts = request.examples().takesBarePrompts();
         this.needsAnswer =
-                kind.hasRewards() && !RunTraits.of(request.objective()).runsRewardProgram();
+                kind.hasRewards() && request.objective().grpo().command().isEmpty();
         this.markers = request.examples().specialInText().equals("token")
                 ? ChatMarkers.COMMON
                 : new ChatMarkers(tokenizer.specialTokens().byText().keySet());

@@ -267,7 +267,7 @@ public final class RunDataState {
                 spec.data().sequenceLength(),
                 RunFolder.Retention.of(spec),
                 fence,
-                spec.objective(),
+                spec.traits(),
                 digests.base(),
                 spec.train().optimizer().name(),
                 spec.train().distill().map(DistillSpec::teacher).orElse(null));

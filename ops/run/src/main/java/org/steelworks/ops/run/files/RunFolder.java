@@ -9,7 +9,6 @@ import org.steelworks.checkpoint.format.BaseModel;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.OptimizerName;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.RunTraits;
@@ -27,7 +26,6 @@ import org.steelworks.data.plan.FeedPlan;
  * @param sequenceLength the number of input tokens per sequence
  * @param retention which checkpoints to keep
  * @param fence the fencing number of the scheduler that started the run
- * @param objective the fine-tuning objective, or null for pretraining
  * @param base the frozen base model if the run trains an adapter, otherwise null
  * @param teacher null if the run has none
  */
@@ -44,7 +42,7 @@ public record RunFolder(
         int sequenceLength,
         Retention retention,
         long fence,
-        ObjectiveSpec objective,
+        RunTraits traits,
         BaseModel base,
         OptimizerName optimizer,
         ModelSpec teacher) {
@@ -91,10 +89,6 @@ public record RunFolder(
                 .filter(folder -> Files.isRegularFile(folder.resolve(RECIPE)))
                 .findFirst()
                 .orElse(absolute);
-    }
-
-    public RunTraits traits() {
-        return RunTraits.of(objective);
     }
 
     /** Returns the number of tokens per training step. */

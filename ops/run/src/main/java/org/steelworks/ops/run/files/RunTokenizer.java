@@ -37,7 +37,7 @@ public final class RunTokenizer {
         }
         String tokenizerPath = RunRecipes.reader().tokenizer(run.resolvedRecipe(), RunFolder.RECIPE, dir);
         // A fine-tuning run copies the tokenizer when it tokenizes its examples.
-        if (tokenizerPath != null && (run.objective() == null || !Files.exists(dir.resolve(FOLDER)))) {
+        if (tokenizerPath != null && (!run.traits().kind().isFineTuning() || !Files.exists(dir.resolve(FOLDER)))) {
             ensureCopied(Path.of(tokenizerPath), dir);
         }
     }

@@ -25,7 +25,7 @@ final class StepLines {
     }
 
     StepRecord record(Decision decision) {
-        return StepRecords.of(decision, folder.feed(), folder.objective());
+        return StepRecords.of(decision, folder.feed(), folder.traits());
     }
 
     /**
@@ -49,7 +49,7 @@ final class StepLines {
         line.put("step", decision.step());
         put(line, "loss", decision.loss());
         put(line, "grad_norm", decision.gradNorm());
-        ObjectiveMetrics.of(folder.objective(), decision.figures()).forEach((name, value) -> put(line, name, value));
+        ObjectiveMetrics.of(folder.traits(), decision.figures()).forEach((name, value) -> put(line, name, value));
         put(line, "lr", decision.learningRate());
         line.put("tokens", folder.tokensPerStep());
         line.put("tokens_total", folder.tokensPerStep() * decision.step());

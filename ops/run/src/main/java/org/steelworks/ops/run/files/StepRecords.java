@@ -2,7 +2,7 @@ package org.steelworks.ops.run.files;
 
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.ledger.StepRecord;
-import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunTraits;
 import org.steelworks.data.plan.FeedPlan;
 import org.steelworks.data.plan.SampleRange;
 import org.steelworks.gpu.objective.ObjectiveMetrics;
@@ -11,8 +11,7 @@ import org.steelworks.gpu.objective.ObjectiveMetrics;
 public final class StepRecords {
     private StepRecords() {}
 
-    /** @param objective the run's objective, or null for pretraining */
-    public static StepRecord of(Decision decision, FeedPlan feed, ObjectiveSpec objective) {
+    public static StepRecord of(Decision decision, FeedPlan feed, RunTraits traits) {
         SampleRange samples = feed.step(decision.step());
         return new StepRecord(
                 decision.step(),
@@ -21,6 +20,6 @@ public final class StepRecords {
                 decision.weightsDigest(),
                 samples.first(),
                 samples.end(),
-                ObjectiveMetrics.answerDigest(objective, decision.figures()));
+                ObjectiveMetrics.answerDigest(traits, decision.figures()));
     }
 }

@@ -152,8 +152,7 @@ public final class Replay implements AutoCloseable {
                 .run(stepNumber, appliedSteps, leaf -> tokens(stepNumber, leaf));
         step = stepNumber;
         appliedSteps = decision.appliedSteps();
-        return ReplayRule.decide(
-                run.ledger().read(stepNumber), StepRecords.of(decision, data.feed(), setup.objective()));
+        return ReplayRule.decide(run.ledger().read(stepNumber), StepRecords.of(decision, data.feed(), setup.traits()));
     }
 
     private int[] tokens(long stepNumber, int leaf) {

@@ -15,6 +15,8 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.OptimizerName;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunTraits;
 import org.steelworks.core.spec.SpecDigest;
 import org.steelworks.core.testkit.TestModels;
 import org.steelworks.data.plan.FeedPlan;
@@ -48,7 +50,7 @@ class FolderRecipeTest {
                 64,
                 new RunFolder.Retention(2, 0, 0),
                 1,
-                null,
+                new RunTraits(RunKind.PRETRAIN, 1, 0, false, false, List.of()),
                 null,
                 OptimizerName.ADAMW,
                 null);

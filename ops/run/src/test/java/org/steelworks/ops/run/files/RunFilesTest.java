@@ -67,6 +67,8 @@ import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.OptimizerName;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunTraits;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.SmallDisk;
 import org.steelworks.core.testkit.TestModels;
@@ -130,7 +132,7 @@ class RunFilesTest {
                 64,
                 new RunFolder.Retention(2, 0, 0),
                 fencingToken,
-                null,
+                new RunTraits(RunKind.PRETRAIN, 1, 0, false, false, List.of(), teacher != null),
                 null,
                 OptimizerName.ADAMW,
                 teacher);
