@@ -121,7 +121,10 @@ public final class RecipeWarnings {
     private static void printMistakes(Recipe recipe, String prefix, PrintWriter err) {
         RunSpec.Training run = recipe.training();
         Stream.concat(
-                        Stream.of(SettingsRule.checkMinimumRate(run.train()), SettingsRule.checkHeldOut(run.data()))
+                        Stream.of(
+                                        SettingsRule.checkMinimumRate(run.train()),
+                                        SettingsRule.checkTeacherWeight(run.train()),
+                                        SettingsRule.checkHeldOut(run.data()))
                                 .flatMap(Optional::stream),
                         tokens(recipe).warnings().stream())
                 .forEach(warning -> print(recipe, prefix, warning, err));

@@ -174,7 +174,7 @@ final class Planner {
             trials.initialAnswers(initialRecipe.training());
         }
         if (request.hasTeacher()) {
-            costs = teacherPlanner.withWeight(costs, initialRecipe.training(), rule.data(), barePrompts);
+            costs = teacherPlanner.withWeight(costs, initialRecipe.training(), rule.data());
         }
         if (local) {
             choice = rule.choose(costs, request.seconds(), startupSeconds + elapsedSeconds() + trials.answerSeconds());

@@ -67,10 +67,10 @@ record TeacherPlanner(DraftReader reader, ModelTrials trials) {
     }
 
     /** Measures the teacher, and chooses how much it counts beside the given text. */
-    StepCosts withWeight(StepCosts costs, RunSpec.Training run, FinetuneRule.Data data, boolean barePrompts)
-            throws IOException {
+    StepCosts withWeight(StepCosts costs, RunSpec.Training run, FinetuneRule.Data data) throws IOException {
         Optional<HeldOutLoss> teacherLoss = trials.teacherAnswers(run).map(HeldOutAnswers::loss);
-        if (barePrompts || reader.request().sets(WEIGHT)) {
+        // Below the default of 1, the cross-entropy would train the student on its own samples.
+        if (run.traits().hasRollouts() || reader.request().sets(WEIGHT)) {
             return costs;
         }
         TeacherRule.Weight weight = teacherLoss.isPresent()

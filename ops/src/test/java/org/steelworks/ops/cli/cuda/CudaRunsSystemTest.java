@@ -87,6 +87,36 @@ class CudaRunsSystemTest {
         assertGpuMatchesCpu(kind, loraRank, precision, "fp32", kill);
     }
 
+    /** A run with a teacher has only the stock kernels. In fp32, both devices sample the same answers. */
+    @ParameterizedTest(name = "on-policy: {0}, LoRA rank {1}, {2}")
+    @CsvSource({"0, 0, bf16-mixed", "1, 4, fp32"})
+    void distillationMatchesTheCpu(int onPolicy, int loraRank, String precision) throws IOException {
+        Path teacher = TinyModel.write(folder.resolve("teacher-" + onPolicy));
+        for (String file : List.of("config.json", "model.safetensors")) {
+            Files.write(teacher.resolve(file), Files.readAllBytes(TinyModel.golden("softmoe_v1_raw/" + file)));
+        }
+        Path recipe = Files.writeString(
+                folder.resolve("distill-" + onPolicy + ".yaml"),
+                Files.readString(recipe("sft", loraRank, precision, "fp32"))
+                        + "distill: {teacher: %s, beta: 0.5, on_policy: %d, new_tokens: 4}\n"
+                                .formatted(teacher, onPolicy));
+        Job cpu = submit(recipe, "cpu", 1);
+        Job gpu = submit(recipe, "cuda", 1);
+
+        assertFollows(awaitMetrics(gpu), awaitMetrics(cpu), "sft", precision);
+        assertKillChangesNoBit(recipe, gpu);
+    }
+
+    private static void assertKillChangesNoBit(Path recipe, Job undisturbed) throws IOException {
+        Job jobWithKill = submit(recipe, "cuda", 2);
+        killAWorker(jobWithKill);
+        List<JsonNode> steps = awaitMetrics(jobWithKill);
+        assertThat(steps.get(STEPS - 1).required("generation").asInt())
+                .as("the kill came before the last step")
+                .isGreaterThan(steps.get(0).required("generation").asInt());
+        jobWithKill.run.assertSameAs(undisturbed.run, STEPS);
+    }
+
     /**
      * Compares a GPU run of each set of kernels with a CPU run. With {@code kill}, a further run loses one of its two workers and must be
      * bit-identical to the fault-free GPU run.
@@ -106,13 +136,7 @@ class CudaRunsSystemTest {
         List<List<JsonNode>> bothSets = List.of(awaitMetrics(gpu), awaitMetrics(stock));
 
         if (kill) {
-            Job jobWithKill = submit(recipe, "cuda", 2);
-            killAWorker(jobWithKill);
-            List<JsonNode> steps = awaitMetrics(jobWithKill);
-            assertThat(steps.get(STEPS - 1).required("generation").asInt())
-                    .as("the kill came before the last step")
-                    .isGreaterThan(steps.get(0).required("generation").asInt());
-            jobWithKill.run.assertSameAs(gpu.run, STEPS);
+            assertKillChangesNoBit(recipe, gpu);
         }
 
         assertThat(steel("checkpoint", "inspect", gpu.run.dir())).contains("cuda.self_test", "fused");

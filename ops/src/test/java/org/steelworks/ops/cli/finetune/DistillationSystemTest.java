@@ -8,7 +8,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -160,6 +162,33 @@ class DistillationSystemTest {
                 .contains("teacher `wise`. The teacher's licence: `cc-by-4.0`")
                 .doesNotContain("mixture");
         assertThat(card(fork.toString())).contains("teacher `wise`", "teacher `mixture` from step 11 on");
+    }
+
+    @Test
+    void shouldLearnTheSameFromAStepOfARunItsExportAndItsAdapter() throws IOException {
+        Path recipe = recipe("answers.jsonl", "weight: 1");
+        Path earlier = folder.resolve("earlier");
+        Steel.ok(
+                "train", recipe, "--dir", earlier, "--workers=1", "--set=lora.rank=2", "--set=train.optimizer.lr=0.01");
+        Steel.ok("export", earlier + "@10", "--dtype=float32", "--out", folder.resolve("merged"));
+        Steel.ok("export", earlier + "@10", "--adapter", "--out", folder.resolve("adapter"));
+
+        Set<String> hashes = new HashSet<>();
+        for (String teacher : List.of("earlier@10", "merged", "adapter")) {
+            Path run = folder.resolve("from-" + teacher.charAt(0));
+            Steel.ok(
+                    "train",
+                    recipe,
+                    "--dir",
+                    run,
+                    "--workers=1",
+                    "--set=train.steps=2",
+                    "--set=distill.teacher=" + teacher);
+            assertThat(Steel.metric(run, 1, "divergence")).isGreaterThan(ROUNDING);
+            hashes.add(Steel.hash(run));
+        }
+
+        assertThat(hashes).hasSize(1);
     }
 
     private String card(String model) throws IOException {

@@ -142,6 +142,19 @@ class HubSystemTest {
         new TrainedRun(folder.resolve("hub")).assertSameAs(local, 4);
     }
 
+    /** The fast counterpart is in {@code TeacherInputTest}. */
+    @Test
+    @Tag("long")
+    void aTeacherOnTheHubIsDownloadedAgainForAReplay() throws Exception {
+        steel(0, "train sft.yaml --workers 1 --set model.init=model --set distill.teacher=" + REPO_ID);
+        server.push("main", SECOND_COMMIT, files);
+        home = "empty";
+
+        assertThat(steel(0, "ledger verify run")).contains("repeat the ledger");
+        steel(0, "export run --out student");
+        assertThat(folder.resolve("student/README.md")).content().contains("teacher `" + REPO_ID + "@" + FIRST_COMMIT);
+    }
+
     /** The fast counterparts are in {@code HubJobsTest}. */
     @Test
     @Tag("long")

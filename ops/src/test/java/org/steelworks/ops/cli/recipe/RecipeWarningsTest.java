@@ -95,6 +95,20 @@ class RecipeWarningsTest {
                 .contains("no trained parameter matches bias.");
     }
 
+    @ParameterizedTest
+    @CsvSource({"0, 0, has no effect", "0.5, 0.5, its own samples", "0.5, 0, ''", "1, 1, ''"})
+    void shouldWarnOfATeachersWeightThatDefeatsItsPurpose(double weight, double onPolicy, String problem) {
+        String output = warnings(
+                new Cpus(1, 1, 1),
+                NO_WARMUP,
+                "distill.teacher=" + folder.resolve("model"),
+                "distill.weight=" + weight,
+                "distill.on_policy=" + onPolicy);
+
+        assertThat(output.contains("distill.weight")).as(output).isEqualTo(!problem.isEmpty());
+        assertThat(output).contains(problem);
+    }
+
     @Test
     void shouldWarnOfStepsAtARateOfZero() {
         Cpus busy = new Cpus(1, 1, 1);

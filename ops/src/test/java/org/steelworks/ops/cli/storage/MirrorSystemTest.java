@@ -31,10 +31,11 @@ class MirrorSystemTest {
     private Path dir;
 
     @Test
-    void shouldResumeAForkedLoraRunFromItsMirrorAlone() throws Exception {
+    void shouldResumeAForkedLoraRunWithATeacherFromItsMirrorAlone() throws Exception {
         S3Url bucket = S3Server.shared().newBucket();
         Path originalDir = dir.resolve("old");
         TinyModel.write(originalDir.resolve("base"));
+        TinyModel.write(originalDir.resolve("teacher"));
         Files.writeString(originalDir.resolve("rows.jsonl"), "{\"instruction\": \"Tide?\", \"output\": \"High.\"}\n");
         Path recipe = Files.writeString(
                 dir.resolve("recipe.yaml"),
@@ -42,6 +43,7 @@ class MirrorSystemTest {
                 kind: sft
                 model: {init: ./old/base}
                 lora: {rank: 2}
+                distill: {teacher: ./old/teacher, weight: 0.5}
                 data: {train: [{path: old/rows.jsonl}]}
                 train: {steps: 4, global_batch: 1, micro_batch: 1, optimizer: {lr: 1.0e-3}}
                 checkpoint: {every_steps: 1, keep: 4, mirror: %s/parent}

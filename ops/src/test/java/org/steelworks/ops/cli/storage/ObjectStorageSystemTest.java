@@ -138,6 +138,28 @@ class ObjectStorageSystemTest {
     }
 
     @Test
+    void shouldReplayARunWithoutTheBucketOfItsTeacher() throws Exception {
+        steel.runExpectingSuccess("export", TinyModel.write(dir.resolve("model")), "--out", bucket + "/teacher");
+        Files.writeString(dir.resolve("rows.jsonl"), "{\"prompt\": \"Say yes\", \"answer\": \"yes\"}\n");
+        Path recipe = Files.writeString(
+                dir.resolve("sft.yaml"),
+                """
+                kind: sft
+                model: {init: model}
+                distill: {teacher: %s/teacher, weight: 0.5}
+                data: {train: [{path: rows.jsonl}]}
+                train: {steps: 2, global_batch: 1, micro_batch: 1}
+                """
+                        .formatted(bucket));
+
+        steel.runExpectingSuccess("train", recipe, "--dir", dir.resolve("run"), "--workers", 1, "--port", 0);
+
+        assertThat(dir.resolve("run/metrics.jsonl")).content().contains("divergence");
+        proxy.unreachable(true);
+        commandsOnNewMachine("second").runExpectingSuccess("ledger", "verify", dir.resolve("run"));
+    }
+
+    @Test
     void shouldTrainOnAClusterAndForkOnAnEmptyMachine() throws Exception {
         Path local = TinyRun.writeMixture(dir, 4);
         for (String shard : List.of(FIRST_SHARD, FIRST_SHARD.replace("shards", "more"))) {

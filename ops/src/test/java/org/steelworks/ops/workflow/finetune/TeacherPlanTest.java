@@ -158,6 +158,15 @@ class TeacherPlanTest {
     }
 
     @Test
+    void shouldNotTrainTheCrossEntropyOnSampledAnswers() throws Exception {
+        Path data = SampleData.QUESTIONS.writeTraining(folder, 30);
+
+        RunSpec.Training run = plan(request(teacher, data, "distill.on_policy=0.5"));
+
+        assertThat(run.train().distill().orElseThrow().weight()).isOne();
+    }
+
+    @Test
     void shouldRefuseATeacherThatDoesNotFit() throws IOException {
         Path large = SparseModel.write(folder.resolve("large"), SparseModel.LLAMA_8B);
         Request request = request(large, SampleData.QUESTIONS.writeTraining(folder, 30));

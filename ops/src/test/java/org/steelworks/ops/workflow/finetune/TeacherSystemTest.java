@@ -14,10 +14,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.SparseModel;
+import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.ops.workflow.train.RunRecord;
 
-/** Runs {@code steel finetune --teacher} to its end. The short form is {@code TeacherPlanTest}. */
+/** Runs {@code steel finetune} with a teacher or added tokens. The short form is {@code TeacherPlanTest}. */
 @Tag("long")
 class TeacherSystemTest {
     @TempDir
@@ -50,25 +51,27 @@ class TeacherSystemTest {
         Path student = TinyModel.write(folder.resolve("student"));
         Path uniform = SparseModel.write(folder.resolve("uniform"), TeacherPlanTest.UNIFORM_TEACHER);
         Path answers = SampleData.QUESTIONS.writeTraining(folder, 60);
+        // With one answer of one length in each, the validation's mean over micro-batches is the mean over tokens.
+        Object[] options = {"--set=train.steps=60", "--set=data.packing=none", "--set=train.micro_batch=1", "--resume"};
+        Files.writeString(answers, Files.readString(answers).replace("bad", "poor"));
 
-        CliRun given = finetune("given", student, uniform, answers, "--set=train.steps=60");
+        CliRun given = finetune("given", student, uniform, answers, options);
 
         JsonNode summary = summary("given");
         // The tolerance covers fp32 sums in another order.
         assertThat(summary.path("loss_teacher").asDouble()).isCloseTo(Math.log(512), within(1e-4));
-        // The validation averages the means of its micro-batches, whose numbers of tokens differ.
         assertThat(summary.path("loss_before").asDouble())
                 .isCloseTo(
                         RunRecord.read(folder.resolve("given/run"))
                                 .validationLosses()
                                 .get(0L),
-                        within(0.05));
+                        within(1e-4));
         assertThat(summary.path("loss_after").asDouble()).isLessThan(1);
         assertThat(summary.path("teacher_worse_after").asBoolean()).isTrue();
         assertThat(summary.at("/distill/weight").asDouble()).isEqualTo(0.1);
         assertThat(summary.path("answers").findValuesAsText("teacher")).hasSize(9);
         assertThat(given.out()).containsPattern("before +after +teacher").contains("The teacher is worse than the");
-        assertThat(finetune("given", student, uniform, answers, "--set=train.steps=60", "--resume")
+        assertThat(finetune("given", student, uniform, answers, options)
                         .out())
                 .isEqualTo(given.out());
 
@@ -95,6 +98,29 @@ class TeacherSystemTest {
         // The tiny model has 126,080 parameters.
         assertThat(JSON.readTree(plan.out()).at("/memory_per_worker/teacher").asLong())
                 .isEqualTo(4 * 126_080);
+    }
+
+    @Test
+    void shouldLearnToAnswerWithAnAddedToken() throws IOException {
+        Path extended = folder.resolve("extended");
+        Path tokens = Files.writeString(folder.resolve("tokens.txt"), "good\nbad\n");
+        Steel.ok("export", TinyModel.write(folder.resolve("start")), "--add-tokens", tokens, "--out", extended);
+
+        Steel.ok(
+                "finetune",
+                extended,
+                "--data",
+                SampleData.QUESTIONS.writeTraining(folder, 60),
+                "--out",
+                folder.resolve("tuned"),
+                "--set=train.steps=60",
+                "--set=train.global_batch=8",
+                "--set=data.packing=none");
+
+        assertThat(summary("tuned").path("exact_after").asInt()).isEqualTo(9);
+        // Each answer is one added token, the end token and a newline.
+        assertThat(Steel.metric(folder.resolve("tuned/run"), 1, "learnt_tokens"))
+                .isEqualTo(3 * 8);
     }
 
     @Test

@@ -118,6 +118,18 @@ class FolderCopyTest {
     }
 
     @Test
+    void shouldCopyEachTeacherOfARun() throws IOException {
+        for (int step : new int[] {1, 11}) {
+            write("teachers/from-step-" + step + "/teacher.json", bytes(20, step));
+            write("teachers/from-step-" + step + "/start/model.safetensors", bytes(500, step));
+        }
+
+        copyAll();
+
+        assertThat(files(ours)).hasSize(4).isEqualTo(files(remoteDir));
+    }
+
+    @Test
     void shouldOverwriteADivergedLocalCopy() throws IOException {
         write("metrics.jsonl", "{\"step\":1}\n{\"step\":2,\"seconds\":0.5}\n{\"step\":3}\n".getBytes(UTF_8));
         Files.createDirectories(ours.resolve(RUN));

@@ -145,6 +145,25 @@ public final class SettingsRule {
                 format("Set it below the peak, for example to %.1e", lr / 10));
     }
 
+    /** Warns if a run ignores its teacher, or treats its own samples as given answers. */
+    public static Optional<Warning> checkTeacherWeight(TrainSpec train) {
+        return train.distill().flatMap(distill -> {
+            if (distill.weight() == 0) {
+                return warning(
+                        "distill.weight",
+                        "with 0, the teacher costs time and has no effect on the weights",
+                        "Raise it, or set distill.teacher=null");
+            }
+            return distill.samplesAnswers() && distill.weight() < 1
+                    ? warning(
+                            "distill.weight",
+                            "below 1, the cross-entropy also trains the student to repeat its own samples, whatever"
+                                    + " the teacher thinks of them",
+                            "Set it to 1, or set distill.on_policy=0")
+                    : Optional.empty();
+        });
+    }
+
     /** Warns of validation sets that the run also trains on. */
     public static Optional<Warning> checkHeldOut(DataSpec data) {
         return data.validation().stream()

@@ -113,6 +113,7 @@ final class ForkChanges {
                                 + chapter.step() + " (" + chapter.differs() + "), so their later steps may differ"));
         Stream.of(
                         SettingsRule.checkMinimumRate(recipe.training().train()),
+                        SettingsRule.checkTeacherWeight(recipe.training().train()),
                         SettingsRule.checkLearningRate(recipe.training()))
                 .flatMap(Optional::stream)
                 .map(SettingsRule.Warning::text)
