@@ -6,13 +6,21 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel.MapMode;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.steelworks.core.bucket.Bucket;
+import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.example.PairSample;
+import org.steelworks.core.example.PromptSample;
+import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.RankPlan;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.leaf.LeafRange;
@@ -20,28 +28,53 @@ import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.RecipeException;
+import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.run.RunAssignment;
+import org.steelworks.core.spec.Block;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.spec.TrainSpec.Kernels;
 import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.plan.OverlapRule;
+import org.steelworks.gpu.state.StateSource;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.Libtorch;
 import org.steelworks.gpu.tensor.Placement;
+import org.steelworks.gpu.train.RolloutCount;
 import org.steelworks.gpu.train.RootListener;
 import org.steelworks.gpu.train.RunDevice;
-import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.remote.hub.Hub;
+import org.steelworks.ops.remote.hub.HubSettings;
 
 /**
  * Counts a training step on the counting stand-in, and writes the counts to {@code counts.json}, for gpu_step.py.
- * Arguments: a folder with {@code small.json} and {@code llama.json}, the recipe, and settings as {@code key=value}.
+ * Arguments: a folder with {@code small.json} and perhaps {@code llama.json}, the recipe, and settings as
+ * {@code key=value}.
  */
 final class GpuStep {
+    private static final int MACHINE_GPUS = 8;
+
+    /** The calls whose fastest gives the host's time. */
+    private static final int TIMED_CALLS = 5;
+
+    /** The stand-in reads no weights, so they stay zero. */
+    private static final StateSource ZEROS = new StateSource() {
+        @Override
+        public void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer first, ByteBuffer second) {}
+
+        @Override
+        public StateSource frozenBaseSource() {
+            return this;
+        }
+    };
+
     private final Path folder;
     private final Path recipe;
     private final List<String> settings;
@@ -64,50 +97,112 @@ final class GpuStep {
 
     private void count() throws Exception {
         RunSpec.Training spec = read();
-        if (spec.objective() != null || !OverlapRule.overlapsUpdates(spec.train())) {
-            throw new UnsupportedOperationException("Only pretraining with AdamW on train.device cuda is counted.");
+        if (spec.traits().hasTeacher() || !OverlapRule.overlapsUpdates(spec.train())) {
+            throw new UnsupportedOperationException(
+                    "Only runs with AdamW, without a teacher and on train.device cuda are counted.");
         }
         Libtorch.choose(Placement.CUDA);
         Map<String, Object> counts = new HashMap<>();
         try (DeviceThread thread = DeviceThread.start(DeviceSettings.DEFAULT)) {
             counts.put("recipe", thread.call("count", this::countWorker));
-            String llama = "model.config=" + folder.resolve("llama.json");
-            counts.put("llama", thread.call("count", () -> countWorker(llama)));
+            if (Files.exists(folder.resolve("llama.json"))) {
+                String llama = "model.config=" + folder.resolve("llama.json");
+                counts.put("llama", thread.call("count", () -> countWorker(llama)));
+            }
         }
-        RunSpec.Training small = read("model.config=" + folder.resolve("small.json"), "data.sequence_length=16");
-        // The host's passes are the same with either set of kernels, and the stock ones need no compilation.
-        counts.put("host", HostPasses.bytesPerElement(newRun(small).withKernels(Kernels.STOCK), small.cluster()));
+        // The host's passes are the same for every objective and set of kernels. The stock ones need no compilation.
+        RunSetup small = new RunSetup(
+                new RunId("count"),
+                ModelConfigReader.read(folder.resolve("small.json")),
+                spec.train().withKernels(Kernels.STOCK).withSteps(Integer.MAX_VALUE),
+                16,
+                "",
+                "",
+                Integer.MAX_VALUE,
+                0);
+        counts.put(
+                "host",
+                HostPasses.bytesPerElement(small, workers(spec), spec.cluster().replicas()));
         new ObjectMapper().writeValue(folder.resolve("counts.json").toFile(), counts);
     }
 
+    /** The run takes as many of a machine's GPUs as it can. */
+    private static int workers(RunSpec.Training spec) {
+        int usable = Math.min(Math.min(spec.cluster().maxWorkers(), spec.train().leaves()), MACHINE_GPUS);
+        return Math.max(spec.cluster().minWorkers(), usable);
+    }
+
     private RunSpec.Training read(String... more) {
-        List<String> options = new ArrayList<>(settings);
+        List<String> options = new ArrayList<>(List.of("train.device=cuda"));
+        options.addAll(settings);
         options.addAll(List.of(more));
-        return RunRecipes.reader().read(recipe, new Overrides(options, Map.of())).training();
+        return new RecipeReader(GpuStep::config)
+                .withHub(Hub.cacheOnly(HubSettings.ofProcess()))
+                .read(recipe, new Overrides(options, Map.of()))
+                .training();
+    }
+
+    private static ModelSpec config(Path model) {
+        try {
+            return ModelConfigReader.read(Files.isDirectory(model) ? model.resolve("config.json") : model);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static RunSetup newRun(RunSpec.Training spec) {
-        return RunAssignment.of(new RunId("count"), spec, "", Integer.MAX_VALUE, step -> false, 0, 1, 0).setup();
+        // A run learns the length of its samples when it encodes them.
+        int row = spec.data().sequenceLength() + 1;
+        int length =
+                switch (spec.kind()) {
+                    case DPO -> PairSample.length(row);
+                    case GRPO -> PromptSample.length(spec.objective().grpo().promptTokens(), 0);
+                    default -> row;
+                };
+        RunSpec.Training encoded = spec.objective() == null
+                ? spec
+                : spec.withTraining(spec.train(), spec.objective().withSampleLength(length));
+        return RunAssignment.of(new RunId("count"), encoded, "", Integer.MAX_VALUE, step -> false, 0, 1, 0)
+                .setup();
     }
 
     /** Counts the step of the worker with the most leaves, and one leaf that is neither rounded nor added. */
-    private Map<String, Object> countWorker(String... more) {
+    private Map<String, Object> countWorker(String... more) throws IOException {
         RunSpec.Training spec = read(more);
-        List<String> unrounded = new ArrayList<>(List.of(more));
-        unrounded.add("train.reduce_dtype=fp32");
-        LeafRange range = RankPlan.of(spec.train().leaves(), spec.cluster().minWorkers()).ranges().stream()
+        TrainSpec train = spec.train();
+        List<String> options = new ArrayList<>(List.of(more));
+        Map<String, Object> counts = new HashMap<>();
+        if (spec.kind().hasRewards()) {
+            counts.put("rollouts", RolloutCount.of(newRun(spec), ZEROS, work -> count(work, work)));
+            // The copies and sums of a step do not depend on the size of its micro-batches.
+            options.addAll(List.of(
+                    "grpo.new_tokens=1",
+                    "train.micro_batch=1",
+                    "train.accumulate=" + train.accumulate(),
+                    "train.global_batch=" + train.leaves() * train.accumulate()));
+        }
+        LeafRange range = RankPlan.of(train.leaves(), workers(spec)).ranges().stream()
                 .reduce((most, other) -> other.size() > most.size() ? other : most)
                 .orElseThrow();
-        Map<String, Object> counts = new HashMap<>();
-        counts.put("leaf", compute(newRun(read(unrounded.toArray(String[]::new))), new LeafRange(0, 1)));
-        counts.put("step", compute(newRun(spec), range));
-        counts.put("steps", spec.train().steps());
-        counts.put("workers", spec.cluster().minWorkers());
+        counts.put("step", compute(newRun(read(options.toArray(String[]::new))), range));
+        options.add("train.reduce_dtype=fp32");
+        counts.put("leaf", compute(newRun(read(options.toArray(String[]::new))), new LeafRange(0, 1)));
+        ModelSpec model = spec.model().spec();
+        int sequences = spec.traits().sequencesPerSample();
+        counts.put("steps", train.steps());
+        counts.put("workers", workers(spec));
         counts.put("leaves", range.size());
-        counts.put("accumulate", spec.train().accumulate());
-        counts.put("rows", spec.train().microBatch());
+        counts.put("accumulate", train.accumulate());
+        counts.put("rows", train.microBatch() * sequences);
         counts.put("length", spec.data().sequenceLength());
-        counts.put("heads", spec.model().spec().attention().heads());
+        counts.put(
+                "tokens", (long) train.globalBatch() * sequences * spec.data().sequenceLength());
+        counts.put("heads", model.attention().heads());
+        counts.put(
+                "attention_layers",
+                IntStream.range(model.hasLora() ? model.lora().frozenLayers(model) : 0, model.layers())
+                        .filter(layer -> Block.mixer(model, layer).core() == Block.Core.ATTENTION)
+                        .count());
         counts.put(
                 "elements",
                 ParameterTable.of(spec.model().spec()).vectors().stream()
@@ -119,28 +214,61 @@ final class GpuStep {
     private Map<String, Object> compute(RunSetup setup, LeafRange range) {
         // Frees the weights of the previous count.
         System.gc();
-        int[] tokens = new Random(1)
-                .ints(setup.train().leafSequences() * setup.sampleLength(), 0, setup.model().vocabSize())
+        Random random = new Random(1);
+        int[] tokens = IntStream.range(0, setup.train().leafSequences())
+                .flatMap(row -> IntStream.of(sample(setup, random)))
                 .toArray();
         try (KernelLibrary host = KernelLibrary.open();
-                RunDevice device = RunDevice.open(host, setup, null, new OverlaidBuffers(folder), null)) {
+                RunDevice device =
+                        RunDevice.open(host, setup, ZEROS, new OverlaidBuffers(folder), RolloutCount.rewards())) {
             device.reserve();
-            if (range.size() > 1) {
-                // A run's first step also allocates and clears the partial sums.
-                device.compute(1, range, leaf -> tokens, () -> false, RootListener.NONE);
-            }
-            NativeLibrary standIn = NativeLibrary.getInstance("libcuda.so.1");
-            NativeLibrary traffic = NativeLibrary.getInstance("traffic");
-            standIn.getFunction("stand_in_reset_counters").invokeVoid(new Object[0]);
-            traffic.getFunction("start_counting_traffic").invokeVoid(new Object[0]);
             UpdateDeadline deadline = new UpdateDeadline();
-            device.compute(1, range, leaf -> tokens, () -> false, deadline);
-            traffic.getFunction("stop_counting_traffic").invokeVoid(new Object[0]);
-            return Map.of(
-                    "report", standIn.getFunction("stand_in_report").invokeString(new Object[0], false),
-                    "kernels", device.fingerprint().kernelSet().key(),
-                    "micro_batches_beside_update", deadline.started - 1);
+            Runnable uncounted = () -> device.compute(1, range, leaf -> tokens, () -> false, RootListener.NONE);
+            Runnable counted = () -> {
+                device.invalidateWeights();
+                device.compute(1, range, leaf -> tokens, () -> false, deadline);
+            };
+            Map<String, Object> counts = count(uncounted, counted);
+            counts.put("kernels", device.fingerprint().kernelSet().key());
+            counts.put("micro_batches_beside_update", Math.max(0, deadline.started / passesPerMicroBatch(setup) - 1));
+            return counts;
         }
+    }
+
+    /** A micro-batch that generates waits for the weights once more. */
+    private static int passesPerMicroBatch(RunSetup setup) {
+        return setup.traits().hasRollouts() ? 2 : 1;
+    }
+
+    /** Returns a sample of the full length, all of whose tokens are trained. */
+    private static int[] sample(RunSetup setup, Random random) {
+        Supplier<IntStream> ids =
+                () -> random.ints(setup.sequenceLength() + 1, 0, setup.model().vocabSize());
+        Supplier<int[]> row = () -> ids.get().map(MarkedToken::target).toArray();
+        return switch (setup.traits().kind()) {
+            case SFT -> row.get();
+            case DPO -> PairSample.of(row.get(), row.get());
+            case GRPO -> PromptSample.of(new int[1], "", setup.sampleLength());
+            default -> ids.get().toArray();
+        };
+    }
+
+    /** Times some work on the host, and then counts it. The first call also allocates memory and prepares kernels. */
+    private static Map<String, Object> count(Runnable timed, Runnable counted) {
+        double seconds = Double.POSITIVE_INFINITY;
+        for (int call = 0; call < TIMED_CALLS; call++) {
+            long startNs = System.nanoTime();
+            timed.run();
+            seconds = Math.min(seconds, (System.nanoTime() - startNs) / 1e9);
+        }
+        NativeLibrary standIn = NativeLibrary.getInstance("libcuda.so.1");
+        NativeLibrary traffic = NativeLibrary.getInstance("traffic");
+        standIn.getFunction("stand_in_reset_counters").invokeVoid(new Object[0]);
+        traffic.getFunction("start_counting_traffic").invokeVoid(new Object[0]);
+        counted.run();
+        traffic.getFunction("stop_counting_traffic").invokeVoid(new Object[0]);
+        String report = standIn.getFunction("stand_in_report").invokeString(new Object[0], false);
+        return new HashMap<>(Map.of("report", report, "host_seconds", seconds));
     }
 
     /** Counts the micro-batches that start before a worker would wait for the end of its update. */
@@ -166,7 +294,8 @@ final class GpuStep {
     private record OverlaidBuffers(Path folder) implements BufferSource {
         @Override
         public ByteBuffer allocate(long bytes) {
-            try (RandomAccessFile file = new RandomAccessFile(folder.resolve("gradient").toFile(), "rw")) {
+            try (RandomAccessFile file =
+                    new RandomAccessFile(folder.resolve("gradient").toFile(), "rw")) {
                 return file.getChannel().map(MapMode.READ_WRITE, 0, bytes).order(ByteOrder.LITTLE_ENDIAN);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

@@ -35,7 +35,6 @@ import org.steelworks.core.model.VectorKind;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reward.RewardFunction;
-import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.tensor.HostTraffic;
 import org.steelworks.core.tensor.HostTraffic.Pass;
 import org.steelworks.gpu.state.SnapshotSink;
@@ -68,14 +67,15 @@ final class HostPasses implements HostTraffic.Observer, WorkerDependencies, Chun
     }
 
     /** Returns the bytes that all workers together read and write, for each element of each kind of vector. */
-    static Map<Pass, Map<VectorKind, Double>> bytesPerElement(RunSetup setup, ClusterSpec cluster) throws Exception {
+    static Map<Pass, Map<VectorKind, Double>> bytesPerElement(RunSetup setup, int workers, int replicas)
+            throws Exception {
         HostPasses passes = new HostPasses(setup);
         HostTraffic.observe(passes);
-        passes.train(cluster);
+        passes.train(workers, Math.min(workers, replicas));
         Map<Pass, Map<VectorKind, Double>> result = new EnumMap<>(Pass.class);
-        passes.bytes.forEach((pass, byKind) -> byKind.forEach((kind, total) -> result.computeIfAbsent(
-                        pass, absent -> new EnumMap<>(VectorKind.class))
-                .put(kind, (double) total / passes.elements(kind))));
+        passes.bytes.forEach((pass, byKind) ->
+                byKind.forEach((kind, total) -> result.computeIfAbsent(pass, absent -> new EnumMap<>(VectorKind.class))
+                        .put(kind, (double) total / passes.elements(kind))));
         return result;
     }
 
@@ -98,16 +98,18 @@ final class HostPasses implements HostTraffic.Observer, WorkerDependencies, Chun
         if (step > COUNTED_STEP) {
             ended.complete(null);
         } else if (step + (ofGradients && updating ? 1 : 0) == COUNTED_STEP) {
-            VectorKind kind = table.vectors().get(buckets.bucket(bucket).vector()).kind();
-            bytes.computeIfAbsent(pass, absent -> new EnumMap<>(VectorKind.class)).merge(kind, count, Long::sum);
+            VectorKind kind =
+                    table.vectors().get(buckets.bucket(bucket).vector()).kind();
+            bytes.computeIfAbsent(pass, absent -> new EnumMap<>(VectorKind.class))
+                    .merge(kind, count, Long::sum);
         }
     }
 
-    private void train(ClusterSpec cluster) throws Exception {
-        AeronSettings aeron = AeronSettings.from(
-                ConfigFactory.parseString("steel.aeron {client-timeout = 5m, driver-timeout = 5m}")
+    private void train(int workers, int replicas) throws Exception {
+        AeronSettings aeron =
+                AeronSettings.from(ConfigFactory.parseString("steel.aeron {client-timeout = 5m, driver-timeout = 5m}")
                         .withFallback(ConfigFactory.load()));
-        List<Member> members = IntStream.range(0, cluster.minWorkers())
+        List<Member> members = IntStream.range(0, workers)
                 .mapToObj(slot -> new Member(new WorkerId(MACHINE, slot), 1))
                 .toList();
         List<WorkerEngine> engines = new ArrayList<>();
@@ -127,7 +129,7 @@ final class HostPasses implements HostTraffic.Observer, WorkerDependencies, Chun
                         aeron.idleStrategy()));
                 feed.accept(setup.run().tag(), 1);
                 IntStream.range(0, members.size()).forEach(rank -> feed.connect(peer(rank), endpoints.get(rank)));
-                var enter = new WorkerProtocol.Enter(setup.run(), plan(members, cluster), endpoints, feed.endpoint());
+                var enter = new WorkerProtocol.Enter(setup.run(), plan(members, replicas), endpoints, feed.endpoint());
                 engines.forEach(engine -> engine.onMessage(enter));
                 for (var idle = aeron.idleStrategy(); !ended.isDone(); ) {
                     idle.idle(feed.doWork());
@@ -153,7 +155,8 @@ final class HostPasses implements HostTraffic.Observer, WorkerDependencies, Chun
                     if (message instanceof WorkerProtocol.Offered offer) {
                         offered.complete(offer.endpoint());
                     } else if (message instanceof WorkerProtocol.Refused refused) {
-                        ended.completeExceptionally(new IllegalStateException(refused.reason().english()));
+                        ended.completeExceptionally(
+                                new IllegalStateException(refused.reason().english()));
                     }
                 },
                 ended::completeExceptionally);
@@ -162,14 +165,14 @@ final class HostPasses implements HostTraffic.Observer, WorkerDependencies, Chun
         return (Endpoint) CompletableFuture.anyOf(offered, ended).get();
     }
 
-    private GenerationPlan plan(List<Member> members, ClusterSpec cluster) {
+    private GenerationPlan plan(List<Member> members, int replicas) {
         Machines machines = Machines.of(members);
         List<BitSet> none = Collections.nCopies(members.size(), new BitSet());
         Generation generation = new Generation(
                 1,
                 members,
                 RankPlan.of(setup.train().leaves(), machines).ranges(),
-                HolderPlan.ofUnits(buckets.units(), buckets.lengths(), machines, cluster.replicas(), none, none)
+                HolderPlan.ofUnits(buckets.units(), buckets.lengths(), machines, replicas, none, none)
                         .holders());
         int[] sources = GenerationPlan.sources(Base.initial(), generation, none);
         long lastStep = COUNTED_STEP + 1;

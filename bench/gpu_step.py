@@ -1,11 +1,15 @@
 #!/usr/bin/env python3
-"""Counts one step of Steel-LLM's recipe on the stand-in for a GPU, and computes its time on H800s from assumed rates.
+"""Counts one training step on the stand-in for a GPU, and computes its time from assumed rates.
 
-    python bench/gpu_step.py [--json] [--set KEY=VALUE]...
+    python bench/gpu_step.py [--recipe FILE] [--card h800|4090] [--json] [--set KEY=VALUE]...
+
+The default recipe is Steel-LLM's pretraining. A recipe may also be of SFT, DPO or GRPO, with or without LoRA. Only the
+config.json of its model is read. Every row and every answer has its maximum length.
 
 One worker opens the full-size run and computes its leaves. The stand-in counts their FLOPs, launches, device memory
-traffic and PCIe copies. All workers of the machine then train a small model, and report their host memory traffic.
-Those bytes per element are multiplied by the full model's elements, for each kind of vector.
+traffic and PCIe copies. The host's time for the launches and for sampling is measured, so use a quiet machine. All
+workers of the machine then train a small model, and report their host memory traffic. Those bytes per element are
+multiplied by the full model's elements, for each kind of vector. Full training takes 2.2 bytes of memory per parameter.
 
 The script builds the checkout, and installs PyTorch for CUDA and transformers into .steel, if they are missing.
 """
@@ -17,6 +21,7 @@ import re
 import subprocess
 import sys
 import tempfile
+from collections import Counter
 from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
@@ -29,8 +34,11 @@ RECIPE = HOME / "docs/examples/steel-pretrain.yaml"
 TRANSFORMERS = "4.57.6"
 GB = 1e9
 
+Json = dict[str, Any]
+Rates = dict[str, float]
+
 # Every assumption of the computed times. None was measured with Steelworks.
-ASSUMPTIONS = {
+H800 = {
     "matmul_flops_per_second": 650e12,
     # Deterministic FlashAttention 2 on Hopper
     "attention_forward_flops_per_second": 306e12,
@@ -42,6 +50,16 @@ ASSUMPTIONS = {
     "host_bytes_per_second": 200e9,
     # The share of a micro-batch that is its forward pass. The step's first one hides a part of the update.
     "forward_share": 1 / 3,
+    "pcie_bytes_per_second": 200e9,
+    # A GPU's host against a 2 GHz core, on which a decoding step of transformers takes 54 ms. Qwen reports 17 ms.
+    "host_speedup": 3.2,
+}
+CARDS = {
+    "h800": H800,
+    # Attention is slower in the same proportion as the products.
+    "4090": H800
+    | {name: rate * 150 / 650 for name, rate in H800.items() if "flops" in name}
+    | {"gpu_bytes_per_second": 800e9, "host_bytes_per_second": 50e9, "pcie_bytes_per_second": 25e9},
 }
 
 # The shape of Llama 3.2 1B
@@ -67,6 +85,20 @@ SMALL = LLAMA | {
     "tie_word_embeddings": False,
 }
 
+PARTS = {
+    "matmul": "Matrix products",
+    "attention": "Attention",
+    "elementwise": "Element-wise kernels",
+    "launches": "Waiting for launches",
+    "generation": "Generation",
+    "leaf_sums": "Leaf sums on a GPU",
+    "pcie": "Idle: PCIe copies",
+    "host_sums": "Idle: sums on the host",
+    "update": "Idle: the update, less what the forward pass hides",
+    "replica_update": "Idle: the update of replicas, less what later passes hide",
+    "weight_copies": "Idle: weight copies between workers",
+}
+
 # The traffic of these operators is part of their FLOP rates.
 PRODUCTS = re.compile(r"aten::(mm|bmm|addmm_?|baddbmm_?|\w*attention\w*)$")
 
@@ -87,10 +119,14 @@ class Report:
         names = sorted((name for name in traffic if not PRODUCTS.search(name)), key=lambda name: -traffic[name])
         return {name.removeprefix("traffic of "): traffic[name] for name in names}
 
-    def attention_products(self, kernel: str) -> float:
-        """Sums the head sizes of a flash attention kernel's launches. Its name has the size that it pads heads to."""
+    def attention_launches(self, kernel: str) -> Counter[int]:
+        """The launches of a flash attention kernel, by the size to which it pads heads. Its name has that size."""
         pattern = re.compile(rf"launches of .*{kernel}.*?kernel_traitsILi(\d+)E")
-        return sum(int(match[1]) * count for name, count in self.values.items() if (match := pattern.match(name)))
+        launches: Counter[int] = Counter()
+        for name, count in self.values.items():
+            if count and (match := pattern.match(name)):
+                launches[int(match[1])] += int(count)
+        return launches
 
 
 @dataclass
@@ -102,83 +138,135 @@ class MicroBatch:
     launches: int
     peak_gpu_gib: float
     elementwise_gb_by_operator: dict[str, float]
+    host_seconds: float
 
-    def seconds(self) -> dict[str, float]:
-        rate = ASSUMPTIONS
+    def seconds(self, rate: Rates) -> dict[str, float]:
+        """The parts of the pass. Launches are a part only as far as the GPU has to wait for them."""
         forward = self.attention_forward_tflop * 1e12 / rate["attention_forward_flops_per_second"]
         backward = self.attention_backward_tflop * 1e12 / rate["attention_backward_flops_per_second"]
-        return {
+        parts = {
             "matmul": self.matmul_tflop * 1e12 / rate["matmul_flops_per_second"],
             "attention": forward + backward,
             "elementwise": self.elementwise_gb * GB / (rate["gpu_bytes_per_second"] * rate["elementwise_efficiency"]),
         }
+        return parts | {"launches": max(0.0, self.host_seconds / rate["host_speedup"] - sum(parts.values()))}
 
 
-def micro_batch(report: Report, shape: dict[str, Any], count: int) -> MicroBatch:
-    """Averages a report on `count` micro-batches."""
-    forward, backward = report.attention_products("flash_fwd"), report.attention_products("flash_bwd_dq_dk_dv")
+def micro_batch(counted: Json, shape: Json, count: float) -> MicroBatch:
+    """Averages the counts of `count` micro-batches."""
+    report = Report(counted["report"])
+    forward, backward = report.attention_launches("flash_fwd"), report.attention_launches("flash_bwd_dq_dk_dv")
     if not (forward and backward):
         sys.exit("The rates are those of bf16 products and flash attention, which these settings do not use.")
     # The causal mask halves each product. Attention has two of them forward, and five backward.
-    product_tflop = shape["rows"] * shape["heads"] * shape["length"] ** 2 / count / 1e12
+    products = shape["attention_layers"] * shape["rows"] * shape["heads"]
+    product_tflop = products * max(backward) * shape["length"] ** 2 / 1e12
+    forward_passes = sum(forward.values()) / sum(backward.values())
     operators = {name: value / count / GB for name, value in report.elementwise_bytes().items()}
     return MicroBatch(
         elementwise_gb=sum(operators.values()),
         matmul_tflop=report.total(" flops$") / count / 1e12,
-        attention_forward_tflop=2 * forward * product_tflop,
-        attention_backward_tflop=5 * backward * product_tflop,
+        attention_forward_tflop=2 * forward_passes * product_tflop,
+        attention_backward_tflop=5 * product_tflop,
         launches=round(report.total("^launches of ") / count),
         peak_gpu_gib=report.values["peak device bytes"] / 2**30,
         elementwise_gb_by_operator=operators,
+        host_seconds=counted["host_seconds"] / count,
     )
 
 
-def step(counts: dict[str, Any], host: dict[str, dict[str, float]]) -> dict[str, Any]:
+def forward_seconds(counted: Json, read_bytes: float, rate: Rates) -> float:
+    """A pass of generation: the longer of the GPU's work and the launches, and then the copy of the logits."""
+    report = Report(counted["report"])
+    products = max(report.total(" flops$") / rate["matmul_flops_per_second"], read_bytes / rate["gpu_bytes_per_second"])
+    traffic = sum(report.elementwise_bytes().values()) / (rate["gpu_bytes_per_second"] * rate["elementwise_efficiency"])
+    launches = float(counted["host_seconds"]) / rate["host_speedup"]
+    return max(products + traffic, launches) + report.total(" bytes down$") / rate["pcie_bytes_per_second"]
+
+
+def generation(counts: Json, rate: Rates) -> Json:
+    """Computes the time in which a batch of answers is generated. Sampling is assumed to scale with its threads."""
+    rows, tokens = counts["rows"], counts["new_tokens"]
+    sampling = rows * counts["sampling_seconds"] / min(rows, counts["sampling_threads"]) / rate["host_speedup"]
+    decoding = forward_seconds(counts["decode"], counts["read_bytes"], rate) + sampling
+    seconds = rows / counts["completions"] * forward_seconds(counts["prefill"], 0, rate) + tokens * decoding
+    decode = Report(counts["decode"]["report"])
+    return {
+        "rows": rows,
+        "launches": round(decode.total("^launches of ")),
+        "host_seconds": counts["decode"]["host_seconds"],
+        "sampling_seconds": rows * counts["sampling_seconds"],
+        "sampling_threads": counts["sampling_threads"],
+        "peak_gpu_gib": decode.values["peak device bytes"] / 2**30,
+        "decoding_step_seconds": decoding,
+        "seconds": seconds,
+        "tokens_per_second": rows * tokens / seconds,
+    }
+
+
+def step(counts: Json, host: dict[str, dict[str, float]], rate: Rates) -> Json:
     """Computes a step's time from one worker's counts, and from the host's bytes per element."""
 
     def host_gb(*passes: str) -> float:
         by_kind = (item for name in passes for item in host.get(name, {}).items())
         return sum(per_element * counts["elements"].get(kind, 0) for kind, per_element in by_kind) / GB
 
-    batch = micro_batch(Report(counts["leaf"]["report"]), counts, counts["accumulate"])
+    batch = leaf = micro_batch(counts["leaf"], counts, counts["accumulate"])
     batches = counts["leaves"] * counts["accumulate"]
+    rollouts = generation(counts["rollouts"], rate) if "rollouts" in counts else {}
+    if rollouts:
+        batch = micro_batch(counts["rollouts"]["training"], counts, counts["rollouts"]["completions"] / counts["rows"])
+    batch_parts = batch.seconds(rate)
+    if rollouts:
+        batch_parts["generation"] = counts["rows"] / rollouts["rows"] * rollouts["seconds"]
     whole = Report(counts["step"]["report"])
     gb = {
-        "leaf_sums": sum(whole.elementwise_bytes().values()) / GB - batches * batch.elementwise_gb,
+        "leaf_sums": sum(whole.elementwise_bytes().values()) / GB - batches * leaf.elementwise_gb,
         "pcie": counts["workers"] * whole.total(" bytes (up|down)$") / GB,
         "host_sums": host_gb("SUM", "GRADIENT_COPY"),
         "update": host_gb("UPDATE"),
         "replica_update": host_gb("REPLICA_UPDATE"),
         "weight_copies": host_gb("WEIGHT_COPY"),
     }
-    busy = {name: batches * seconds for name, seconds in batch.seconds().items()}
-    busy["leaf_sums"] = gb["leaf_sums"] * GB / ASSUMPTIONS["gpu_bytes_per_second"]
-    idle = {name: size * GB / ASSUMPTIONS["host_bytes_per_second"] for name, size in gb.items() if name not in busy}
-    batch_seconds = sum(batch.seconds().values())
-    overlaps = {"update": ASSUMPTIONS["forward_share"], "replica_update": counts["step"]["micro_batches_beside_update"]}
+    busy = {name: batches * seconds for name, seconds in batch_parts.items()}
+    busy["leaf_sums"] = gb["leaf_sums"] * GB / rate["gpu_bytes_per_second"]
+    idle = {name: size * GB / rate["host_bytes_per_second"] for name, size in gb.items() if name not in busy}
+    idle["pcie"] = gb["pcie"] * GB / rate["pcie_bytes_per_second"]
+    batch_seconds = sum(batch_parts.values())
+    # Generation needs all weights before it starts.
+    overlaps = {
+        "update": 0 if rollouts else rate["forward_share"],
+        "replica_update": counts["step"]["micro_batches_beside_update"],
+    }
     hidden = {name: min(idle[name], share * batch_seconds) for name, share in overlaps.items()}
     idle |= {name: idle[name] - seconds for name, seconds in hidden.items()}
     seconds = sum(busy.values()) + sum(idle.values())
-    return asdict(batch) | {
-        "idle_seconds": sum(idle.values()),
-        "step_seconds": seconds,
-        "days": counts["steps"] * seconds / 86400,
-        "kernels": counts["step"]["kernels"],
-        "workers": counts["workers"],
-        "micro_batches_per_worker": batches,
-        "step_peak_gpu_gib": whole.values["peak device bytes"] / 2**30,
-        "hidden_seconds": hidden,
-        "part_gb": gb,
-        "part_seconds": busy | idle,
-    }
+    peaks = [whole.values["peak device bytes"] / 2**30, batch.peak_gpu_gib, rollouts.get("peak_gpu_gib", 0)]
+    return (
+        asdict(batch)
+        | {
+            "idle_seconds": sum(idle.values()),
+            "step_seconds": seconds,
+            "tokens_per_second": counts["tokens"] / seconds,
+            "days": counts["steps"] * seconds / 86400,
+            "kernels": counts["step"]["kernels"],
+            "workers": counts["workers"],
+            "micro_batches_per_worker": batches,
+            "step_peak_gpu_gib": max(peaks),
+            "hidden_seconds": hidden,
+            "part_gb": gb,
+            "part_seconds": busy | idle,
+        }
+        | ({"generation": rollouts} if rollouts else {})
+    )
 
 
-def count_steelworks(folder: Path, classes: str, settings: list[str]) -> dict[str, Any]:
-    sources = [str(BENCH / name) for name in ("GpuStep.java", "HostPasses.java")]
+def count_steelworks(folder: Path, classes: str, recipe: Path, settings: list[str]) -> Json:
+    sources = [str(BENCH / name) for name in ("GpuStep.java", "HostPasses.java", "RolloutCount.java")]
     run(["javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", classes, "-d", str(folder), *sources])
     opens = [f"--add-opens=java.base/{name}=ALL-UNNAMED" for name in ("jdk.internal.misc", "java.nio", "sun.nio.ch")]
-    java = ["java", "-XX:TieredStopAtLevel=1", "-Xmx1g", "-XX:MaxDirectMemorySize=1t", *opens]
-    run([*java, "-cp", f"{folder}:{classes}", "GpuStep", str(folder), str(RECIPE), *settings])
+    java = ["java", "-XX:+UseSerialGC", "-Xmx1g", "-XX:MaxDirectMemorySize=1t", *opens]
+    run([*java, "-cp", f"{folder}:{classes}", "GpuStep", str(folder), str(recipe), *settings])
     return json.loads((folder / "counts.json").read_text())
 
 
@@ -193,7 +281,7 @@ def count_transformers(config: Path, shape: dict[str, Any]) -> MicroBatch:
             run([*pip, "--target", f"{partial}/packages", f"transformers=={TRANSFORMERS}"])
             Path(partial, "packages").rename(packages)
     script = [str(BENCH / "gpu_step_baseline.py"), str(config), str(shape["rows"]), str(shape["length"])]
-    return micro_batch(Report(run([python, *script], PYTHONPATH=str(packages))), shape, 1)
+    return micro_batch({"report": run([python, *script], PYTHONPATH=str(packages)), "host_seconds": 0}, shape, 1)
 
 
 def run(command: list[str], **variables: str) -> str:
@@ -205,49 +293,68 @@ def run(command: list[str], **variables: str) -> str:
     return done.stdout
 
 
-def print_tables(result: dict[str, Any]) -> None:
-    llama = result["llama_1b"]
-    columns = [result, llama["steelworks"], llama["transformers"]]
-    print(f"| One micro-batch, counted | Steel-LLM | Llama 1B | Llama 1B, transformers {TRANSFORMERS} |")
-    print(f"|---|--:|--:|--:|\n| Kernels | {result['kernels']} | {llama['steelworks']['kernels']} | eager |")
-    for title, key, form in [
-        ("Element-wise traffic, GB", "elementwise_gb", ".0f"),
-        ("Matrix products, TFLOP", "matmul_tflop", ".1f"),
-        ("Attention forward, TFLOP", "attention_forward_tflop", ".1f"),
-        ("Attention backward, TFLOP", "attention_backward_tflop", ".1f"),
-        ("Kernel launches", "launches", ","),
-        ("Peak GPU memory, GiB", "peak_gpu_gib", ".1f"),
-    ]:
-        print(f"| {title} | {' | '.join(format(column[key], form) for column in columns)} |")
-    columns.pop()
-    print(f"\n| A step on {result['workers']} GPUs, computed | Steel-LLM | Llama 1B |\n|---|--:|--:|")
-    for title, key in [
-        ("Matrix products", "matmul"),
-        ("Attention", "attention"),
-        ("Element-wise kernels", "elementwise"),
-        ("Leaf sums on a GPU", "leaf_sums"),
-        ("Idle: PCIe copies", "pcie"),
-        ("Idle: sums on the host", "host_sums"),
-        ("Idle: the update, less what the forward pass hides", "update"),
-        ("Idle: the update of replicas, less what later passes hide", "replica_update"),
-        ("Idle: weight copies between workers", "weight_copies"),
-    ]:
-        cells = (
-            f"{column['part_seconds'][key]:.2f} s"
-            + (f" ({column['part_gb'][key]:.0f} GB)" if key in column["part_gb"] else "")
-            for column in columns
-        )
-        print(f"| {title} | {' | '.join(cells)} |")
-    for title, key, form in [
-        ("GPU idle", "idle_seconds", "{:.2f} s"),
-        ("Step", "step_seconds", "{:.2f} s"),
-        ("All steps of the recipe", "days", "{:.1f} days"),
-    ]:
-        print(f"| **{title}** | {' | '.join(form.format(column[key]) for column in columns)} |")
+def print_table(title: str, columns: dict[str, Json], rows: list[tuple[str, str, str]]) -> None:
+    """Each row has a title, a key and a format."""
+    print(f"| {title} | {' | '.join(columns)} |\n|---|{'--:|' * len(columns)}")
+    for name, key, form in rows:
+        print(f"| {name} | {' | '.join(form.format(column[key]) for column in columns.values())} |")
+    print()
+
+
+def print_tables(name: str, result: Json) -> None:
+    steps, eager = {name: result}, {}
+    if "llama_1b" in result:
+        steps["Llama 1B"] = result["llama_1b"]["steelworks"]
+        eager[f"Llama 1B, transformers {TRANSFORMERS}"] = result["llama_1b"]["transformers"] | {"kernels": "eager"}
+    counted = [
+        ("Kernels", "kernels", "{}"),
+        ("Element-wise traffic, GB", "elementwise_gb", "{:.0f}"),
+        ("Matrix products, TFLOP", "matmul_tflop", "{:.1f}"),
+        ("Attention forward, TFLOP", "attention_forward_tflop", "{:.1f}"),
+        ("Attention backward, TFLOP", "attention_backward_tflop", "{:.1f}"),
+        ("Kernel launches", "launches", "{:,}"),
+        ("Peak GPU memory, GiB", "peak_gpu_gib", "{:.1f}"),
+    ]
+    measured = [] if eager else [("The launches on this host, measured", "host_seconds", "{:.2f} s")]
+    print_table("One micro-batch, counted", steps | eager, counted + measured)
+    if "generation" in result:
+        rows = [
+            ("Rows", "rows", "{}"),
+            ("Kernel launches, counted", "launches", "{:,}"),
+            ("The launches on this host, measured", "host_seconds", "{:.3f} s"),
+            ("Sampling on one thread of this host, measured", "sampling_seconds", "{:.3f} s"),
+            ("Threads that sample", "sampling_threads", "{}"),
+            ("Peak GPU memory, GiB, counted", "peak_gpu_gib", "{:.1f}"),
+            ("Time, computed", "decoding_step_seconds", "{:.3f} s"),
+            ("**Generated tokens per second, with the prompts' prefill**", "tokens_per_second", "{:,.0f}"),
+        ]
+        print_table("A decoding step", {name: result["generation"]}, rows)
+    cells = {
+        title: column
+        | {
+            part: f"{seconds:.2f} s" + (f" ({column['part_gb'][part]:.0f} GB)" if part in column["part_gb"] else "")
+            for part, seconds in column["part_seconds"].items()
+        }
+        for title, column in steps.items()
+    }
+    rows = [(title, part, "{}") for part, title in PARTS.items() if part in result["part_seconds"]]
+    rows += [("**GPU idle**", "idle_seconds", "{:.2f} s"), ("**Step**", "step_seconds", "{:.2f} s")]
+    rows += [("**Tokens per second**", "tokens_per_second", "{:,.0f}")]
+    if result["days"]:
+        rows.append(("**All steps of the recipe**", "days", "{:.1f} days"))
+        rows.append(("The same with half of the host's rate", "days_on_slow_host", "{:.1f} days"))
+    print_table(f"A step on {result['workers']} GPU{'s' * (result['workers'] > 1)}, computed", cells, rows)
+
+
+def compute(counts: Json, host: dict[str, dict[str, float]], rate: Rates) -> Json:
+    slow = rate | {name: rate[name] / 2 for name in ("host_bytes_per_second", "pcie_bytes_per_second")}
+    return step(counts, host, rate) | {"days_on_slow_host": step(counts, host, slow)["days"]}
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--recipe", type=Path, help="count this recipe instead of Steel-LLM's and Llama 1B")
+    parser.add_argument("--card", choices=CARDS, default="h800", help="the memory and the assumed rates")
     parser.add_argument("--json", action="store_true", help="print JSON instead of tables")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="change a key of the recipe")
     parser.add_argument("--class-path", help="count these classes instead of building the checkout")
@@ -261,20 +368,24 @@ def main() -> None:
         os.execv(cuda, [cuda, "--count", sys.executable, *sys.argv, "--class-path", options.class_path])
     with tempfile.TemporaryDirectory(prefix="steel-gpu-step-") as name:
         folder = Path(name)
-        (folder / "llama.json").write_text(json.dumps(LLAMA))
+        os.environ["STAND_IN_CARD"] = options.card
+        rate = CARDS[options.card]
+        if options.recipe is None:
+            (folder / "llama.json").write_text(json.dumps(LLAMA))
         (folder / "small.json").write_text(json.dumps(SMALL))
-        counts = count_steelworks(folder, options.class_path, options.set)
-        result = step(counts["recipe"], counts["host"])
-        result["llama_1b"] = {
-            "steelworks": step(counts["llama"], counts["host"]),
-            "transformers": asdict(count_transformers(folder / "llama.json", counts["llama"])),
-        }
+        counts = count_steelworks(folder, options.class_path, options.recipe or RECIPE, options.set)
+        result = compute(counts["recipe"], counts["host"], rate)
+        if options.recipe is None:
+            result["llama_1b"] = {
+                "steelworks": compute(counts["llama"], counts["host"], rate),
+                "transformers": asdict(count_transformers(folder / "llama.json", counts["llama"])),
+            }
     result["host_bytes_per_element"] = counts["host"]
-    result["assumptions"] = ASSUMPTIONS
+    result["assumptions"] = rate
     if options.json:
         print(json.dumps(result, indent=2))
     else:
-        print_tables(result)
+        print_tables(options.recipe.name if options.recipe else "Steel-LLM", result)
 
 
 if __name__ == "__main__":
