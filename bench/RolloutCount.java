@@ -125,7 +125,7 @@ public final class RolloutCount {
         counts.put("completions", grpo.completions());
         counts.put("new_tokens", grpo.newTokens());
         counts.put("read_bytes", weights.base().bytes() + rows * decoder.decoding().cacheBytes(position));
-        counts.put("sampling_threads", 1);
+        counts.put("sampling_threads", setup.threads());
     }
 
     private void countTraining(

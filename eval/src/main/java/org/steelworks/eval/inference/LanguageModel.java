@@ -430,7 +430,7 @@ public final class LanguageModel implements AutoCloseable {
     }
 
     private SharedGenerator.DeviceRunner deviceRunner(Decoder<?> batchDecoder, int batchSize) {
-        BatchGenerator<?> generator = new BatchGenerator<>(batchDecoder, batchSize);
+        BatchGenerator<?> generator = new BatchGenerator<>(batchDecoder, batchSize, size.device().samplingThreads());
         return (description, body) -> onDevice(description, () -> {
             body.accept(generator);
             return null;

@@ -1,5 +1,6 @@
 package org.steelworks.eval.inference;
 
+import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.tensor.Placement;
@@ -45,6 +46,13 @@ public record ModelDevice(
 
     public ModelDevice withDecoderThreads(int count) {
         return new ModelDevice(placement, threads, precision, int8, count);
+    }
+
+    /** The number of threads that sample the rows of a decoding step. A GPU leaves the host's cores free for that. */
+    int samplingThreads() {
+        return isGpu()
+                ? Math.min(ClusterSpec.CUDA_THREADS, Runtime.getRuntime().availableProcessors())
+                : decoderThreads;
     }
 
     public boolean isGpu() {

@@ -1,5 +1,8 @@
 package org.steelworks.gpu.generate;
 
+import org.steelworks.gpu.tensor.PartThreads;
+import java.util.stream.IntStream;
+import java.util.function.Supplier;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -25,17 +28,27 @@ public final class BatchGenerator<S> implements AutoCloseable {
     private final Decoder<S> decoder;
     private final ModelSpec spec;
     private final int batchSize;
+    private final PartThreads samplers;
     private final Deque<Active<S>> prefilling = new ArrayDeque<>();
     private final Deque<Active<S>> decoding = new ArrayDeque<>();
 
-    /** @param batchSize the batch size of a decoding step */
+    /** Creates a generator that samples on the device thread alone. */
     public BatchGenerator(Decoder<S> decoder, int batchSize) {
+        this(decoder, batchSize, 1);
+    }
+
+    /**
+     * @param batchSize the batch size of a decoding step
+     * @param threads the threads that sample the rows of a step. They do not affect the tokens
+     */
+    public BatchGenerator(Decoder<S> decoder, int batchSize, int threads) {
         if (batchSize < 1) {
             throw new IllegalArgumentException("rows " + batchSize + " must be at least 1");
         }
         this.decoder = decoder;
         this.spec = decoder.spec();
         this.batchSize = batchSize;
+        this.samplers = new PartThreads("steel-sampler", threads);
     }
 
     /**
@@ -112,7 +125,7 @@ public final class BatchGenerator<S> implements AutoCloseable {
             if (active.state.request.maxNewTokens() == 0) {
                 finish(active, Completion.FinishReason.LENGTH);
             } else {
-                sample(active, prefilled.logits());
+                append(active, active.state.sampling(prefilled.logits()).get());
             }
             return prefilled.tokens();
         } catch (RuntimeException e) {
@@ -130,18 +143,52 @@ public final class BatchGenerator<S> implements AutoCloseable {
             batch.forEach(active -> fail(active, e));
             return;
         }
+        List<RowDraw> draws = IntStream.range(0, batch.size())
+                .mapToObj(row -> new RowDraw(batch.get(row).state, logits.get(row)))
+                .toList();
+        samplers.run(draws.size(), row -> draws.get(row).run(), row -> {});
         for (int i = 0; i < batch.size(); i++) {
             try {
-                sample(batch.get(i), logits.get(i));
+                append(batch.get(i), draws.get(i).token());
             } catch (RuntimeException e) {
                 fail(batch.get(i), e);
             }
         }
     }
 
-    private void sample(Active<S> active, float[] logits) {
+    /** The sampling of one row. Its failure ends only its own sequence. */
+    private static final class RowDraw {
+        private Supplier<Completion.Token> sampling;
+        private Completion.Token token;
+        private RuntimeException failure;
+
+        RowDraw(DecodeState state, float[] logits) {
+            try {
+                sampling = state.sampling(logits);
+            } catch (RuntimeException e) {
+                failure = e;
+            }
+        }
+
+        void run() {
+            try {
+                token = failure == null ? sampling.get() : null;
+            } catch (RuntimeException e) {
+                failure = e;
+            }
+        }
+
+        Completion.Token token() {
+            if (failure != null) {
+                throw failure;
+            }
+            return token;
+        }
+    }
+
+    private void append(Active<S> active, Completion.Token token) {
         active.state
-                .sample(logits)
+                .append(token)
                 .ifPresentOrElse(finishReason -> finish(active, finishReason), () -> decoding.add(active));
     }
 
@@ -164,5 +211,6 @@ public final class BatchGenerator<S> implements AutoCloseable {
             }
         }
         decoder.clear();
+        samplers.close();
     }
 }

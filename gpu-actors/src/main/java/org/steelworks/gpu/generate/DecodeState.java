@@ -1,5 +1,7 @@
 package org.steelworks.gpu.generate;
 
+import java.util.BitSet;
+import java.util.function.Supplier;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -38,22 +40,34 @@ final class DecodeState {
         return tokens[length - 1];
     }
 
-    /** Samples the next token and passes it to the listener. Returns the finish reason if the sequence ends with it. */
-    Optional<Completion.FinishReason> sample(float[] logits) {
+    /** Returns the sampling of the next token. Any thread may run it, before this object is used again. */
+    Supplier<Completion.Token> sampling(float[] logits) {
+        // Sequences with one grammar share its caches.
+        BitSet allowed = request.filter().map(TokenFilter::allowed).orElse(null);
+        return () -> {
+            int generated = length - promptLength;
+            int[] context = Arrays.copyOf(tokens, length);
+            int id = allowed == null
+                    ? SamplingRule.next(logits, context, request.sampling(), generated)
+                    : SamplingRule.next(logits, context, request.sampling(), generated, allowed);
+            return new Completion.Token(
+                    id,
+                    request.topLogProbs() < 0
+                            ? Optional.empty()
+                            : Optional.of(TopLogProbs.of(logits, id, request.topLogProbs())));
+        };
+    }
+
+    /** Appends a token and passes it to the listener. Returns the finish reason if the sequence ends with it. */
+    Optional<Completion.FinishReason> append(Completion.Token token) {
         int generated = length - promptLength;
-        int[] context = Arrays.copyOf(tokens, length);
+        int id = token.id();
         TokenFilter filter = request.filter().orElse(null);
-        int id = filter == null
-                ? SamplingRule.next(logits, context, request.sampling(), generated)
-                : SamplingRule.next(logits, context, request.sampling(), generated, filter.allowed());
-        Optional<TopLogProbs> alternatives = request.topLogProbs() < 0
-                ? Optional.empty()
-                : Optional.of(TopLogProbs.of(logits, id, request.topLogProbs()));
         if (length == tokens.length) {
             tokens = Arrays.copyOf(tokens, 2 * length);
         }
         tokens[length++] = id;
-        boolean keepGoing = listener.onToken(new Completion.Token(id, alternatives));
+        boolean keepGoing = listener.onToken(token);
         if (request.stopIds().contains(id) || (filter != null && filter.accept(id))) {
             return Optional.of(Completion.FinishReason.STOP_TOKEN);
         }

@@ -7,8 +7,8 @@ import java.util.stream.IntStream;
  * multiplications, so results are bit-identical on every JDK and CPU.
  */
 final class FastExp {
-    /** Logits more than this far below the maximum get a weight of 0. Their true weight is below 5e-18. */
-    static final double MAX_DISTANCE = 40;
+    /** Logits more than this far below the maximum get a weight of 0. Their true weight is below 5e-28. */
+    static final double MAX_DISTANCE = 63;
 
     private static final int CELLS_PER_UNIT = 64;
 

@@ -3,7 +3,7 @@ package org.steelworks.gpu.generate;
 import java.util.stream.LongStream;
 
 /**
- * A fast path for {@link SamplingRule} that samples the same token without a full sort or {@link StrictMath}.
+ * A fast path for {@link SamplingRule} that samples the same token without {@link StrictMath}.
  *
  * <p>Top-p and sampling each compare a cumulative probability with a threshold. That probability is a partial sum of
  * unnormalized softmax weights divided by their total, which is at least 1. The estimate is within 2 ×
@@ -21,74 +21,27 @@ final class FastSampler {
 
     private final float[] scaledLogits;
     private final double maxLogit;
-    private final double margin;
-    /** Tokens more than this far below the largest logit have zero weight. */
-    private double maxDistance = FastExp.MAX_DISTANCE;
-    /** Tokens of a lower {@link SamplingRule#sortKey} have no weight. */
-    private long lowestRank = Long.MIN_VALUE;
 
-    private FastSampler(float[] scaledLogits, float maxLogit) {
+    /** Tokens more than this far below the largest logit have zero weight. */
+    private final double maxDistance;
+
+    private FastSampler(float[] scaledLogits, float maxLogit, double minP) {
         this.scaledLogits = scaledLogits;
         this.maxLogit = maxLogit;
-        this.margin = 4 * FastExp.MAX_RELATIVE_ERROR + scaledLogits.length * 0x1.0p-49;
+        this.maxDistance = Math.min(FastExp.MAX_DISTANCE, SamplingRule.maxDistance(minP));
     }
 
     /**
      * Returns the index of the sampled token, or {@link #UNDECIDED}. {@code maxLogit} is the maximum logit and must be
      * finite.
      */
-    static int choose(float[] scaledLogits, float maxLogit, Sampling sampling, double uniform) {
-        FastSampler estimate = new FastSampler(scaledLogits, maxLogit);
-        if (sampling.topP() < 1 && !estimate.applyTopP(sampling.topP())) {
-            return UNDECIDED;
-        }
-        estimate.maxDistance = Math.min(estimate.maxDistance, SamplingRule.maxDistance(sampling.minP()));
-        return estimate.sample(uniform);
+    static int choose(float[] scaledLogits, float maxLogit, double minP, double uniform) {
+        return new FastSampler(scaledLogits, maxLogit, minP).sample(uniform);
     }
 
-    /**
-     * Finds the top-p cutoff, sorting only the tokens in the cutoff's {@link FastExp} table cell. Returns false if the
-     * cutoff is within the error margin.
-     */
-    private boolean applyTopP(double topP) {
-        double[] masses = new double[FastExp.CELLS];
-        for (float logit : scaledLogits) {
-            double distance = maxLogit - logit;
-            if (distance <= FastExp.MAX_DISTANCE) {
-                masses[FastExp.cell(distance)] += FastExp.expNegative(distance);
-            }
-        }
-        double total = sum(masses);
-        double threshold = (1 - topP) * total;
-        double tailMass = 0;
-        int cell = masses.length - 1;
-        while (cell > 0 && tailMass + masses[cell] <= threshold) {
-            tailMass += masses[cell--];
-        }
-        long[] ranks = ranksIn(cell);
-        for (int i = 0; i < ranks.length; i++) {
-            double distance = maxLogit - scaledLogits[(int) ranks[i]];
-            double massAfter = tailMass + FastExp.expNegative(distance);
-            boolean mostLikely = cell == 0 && i == ranks.length - 1;
-            if (mostLikely || massAfter > threshold) {
-                lowestRank = ranks[i];
-                maxDistance = distance;
-                return tailMass < threshold - margin * total && (mostLikely || massAfter > threshold + margin * total);
-            }
-            tailMass = massAfter;
-        }
-        return false;
-    }
-
-    private long[] ranksIn(int cell) {
-        LongStream.Builder ranks = LongStream.builder();
-        for (int i = 0; i < scaledLogits.length; i++) {
-            double distance = maxLogit - scaledLogits[i];
-            if (FastExp.cell(distance) == cell && distance <= FastExp.MAX_DISTANCE) {
-                ranks.add(SamplingRule.sortKey(scaledLogits[i], i));
-            }
-        }
-        return ranks.build().sorted().toArray();
+    /** The error margin of a cumulative probability over so many tokens. */
+    static double margin(int tokens) {
+        return 4 * FastExp.MAX_RELATIVE_ERROR + tokens * 0x1.0p-49;
     }
 
     private int sample(double uniform) {
@@ -97,6 +50,7 @@ final class FastSampler {
             blockMasses[block] = mass(block * BLOCK, Math.min(scaledLogits.length, (block + 1) * BLOCK));
         }
         double total = sum(blockMasses);
+        double margin = margin(scaledLogits.length);
         double threshold = uniform * total;
         double massBefore = 0;
         int block = 0;
@@ -119,15 +73,14 @@ final class FastSampler {
         double mass = 0;
         for (int i = from; i < to; i++) {
             double distance = maxLogit - scaledLogits[i];
-            if (distance < maxDistance
-                    || (distance == maxDistance && SamplingRule.sortKey(scaledLogits[i], i) >= lowestRank)) {
+            if (distance <= maxDistance) {
                 mass += FastExp.expNegative(distance);
             }
         }
         return mass;
     }
 
-    private static double sum(double[] values) {
+    static double sum(double[] values) {
         double sum = 0;
         for (double value : values) {
             sum += value;

@@ -1,5 +1,6 @@
 package org.steelworks.gpu.generate;
 
+import java.util.Optional;
 import java.util.Arrays;
 import java.util.BitSet;
 
@@ -8,7 +9,7 @@ import java.util.BitSet;
  * top-p, min-p and softmax, in this order. The given logits are never modified.
  *
  * <p>Logits use fp32, as in Steel-LLM. Probabilities use fp64 and {@link StrictMath}. With many candidates,
- * {@link FastSampler} almost always finds the same result faster.
+ * {@link Nucleus} and {@link FastSampler} almost always find the same result faster.
  */
 public final class SamplingRule {
     private static final double UNIT = 0x1.0p-53;
@@ -52,25 +53,39 @@ public final class SamplingRule {
         if (sampling.greedy()) {
             return argmax(logits);
         }
-        float[] scaled = scaled(logits, sampling.temperature());
-        float maxLogit = scaled[argmax(scaled)];
+        // The division keeps the order of the logits.
+        float maxLogit = (float) (logits[argmax(logits)] / sampling.temperature());
         if (!Float.isFinite(maxLogit)) {
             return 0;
         }
-        if (!topKApplies(sampling.topK(), scaled)) {
-            return draw(scaled, maxLogit, sampling, uniform);
+        if (!topKApplies(sampling.topK(), logits)) {
+            return draw(logits, sampling.temperature(), maxLogit, sampling, uniform);
         }
+        float[] scaled = scaled(logits, sampling.temperature());
         int[] ids = indicesAtLeast(scaled, kthLargest(scaled, sampling.topK()));
-        return ids.length == 0 ? 0 : ids[draw(gather(scaled, ids), maxLogit, sampling, uniform)];
+        return ids.length == 0 ? 0 : ids[draw(gather(scaled, ids), 1, maxLogit, sampling, uniform)];
     }
 
-    private static int draw(float[] scaled, float maxLogit, Sampling sampling, double uniform) {
+    /** @param temperature what the logits still have to be divided by */
+    private static int draw(float[] logits, double temperature, float maxLogit, Sampling sampling, double uniform) {
+        if (sampling.topP() == 1) {
+            return drawWithoutTopP(scaled(logits, temperature), maxLogit, sampling.minP(), uniform);
+        }
+        Optional<Nucleus> nucleus = logits.length > MAX_EXACT_TOKENS
+                ? Nucleus.of(logits, temperature, maxLogit, sampling.topP())
+                : Optional.empty();
+        return nucleus.map(kept -> kept.ids()[drawWithoutTopP(kept.scaledLogits(), maxLogit, sampling.minP(), uniform)])
+                .orElseGet(() -> sampleFromProbabilities(
+                        softmax(scaled(logits, temperature), maxLogit, sampling.topP(), sampling.minP()), uniform));
+    }
+
+    private static int drawWithoutTopP(float[] scaled, float maxLogit, double minP, double uniform) {
         int estimated = scaled.length > MAX_EXACT_TOKENS
-                ? FastSampler.choose(scaled, maxLogit, sampling, uniform)
+                ? FastSampler.choose(scaled, maxLogit, minP, uniform)
                 : FastSampler.UNDECIDED;
         return estimated != FastSampler.UNDECIDED
                 ? estimated
-                : sampleFromProbabilities(softmax(scaled, maxLogit, sampling), uniform);
+                : sampleFromProbabilities(softmax(scaled, maxLogit, 1, minP), uniform);
     }
 
     /**
@@ -81,7 +96,7 @@ public final class SamplingRule {
         int[] ids = indicesAtLeast(
                 scaled,
                 topKApplies(sampling.topK(), scaled) ? kthLargest(scaled, sampling.topK()) : Float.NEGATIVE_INFINITY);
-        double[] kept = softmax(gather(scaled, ids), scaled[argmax(scaled)], sampling);
+        double[] kept = softmax(gather(scaled, ids), scaled[argmax(scaled)], sampling.topP(), sampling.minP());
         double[] all = new double[scaled.length];
         for (int i = 0; i < ids.length; i++) {
             all[ids[i]] = kept[i];
@@ -171,15 +186,15 @@ public final class SamplingRule {
     }
 
     /** The exact probabilities after top-p and min-p. */
-    private static double[] softmax(float[] scaled, float maxLogit, Sampling sampling) {
+    private static double[] softmax(float[] scaled, float maxLogit, double topP, double minP) {
         double[] weights = new double[scaled.length];
         for (int i = 0; i < scaled.length; i++) {
             weights[i] = Float.isNaN(scaled[i]) ? 0 : StrictMath.exp((double) scaled[i] - maxLogit);
         }
-        if (sampling.topP() < 1) {
-            applyTopP(scaled, weights, sampling.topP());
+        if (topP < 1) {
+            applyTopP(scaled, weights, topP);
         }
-        double maxDistance = maxDistance(sampling.minP());
+        double maxDistance = maxDistance(minP);
         double total = 0;
         for (int i = 0; i < scaled.length; i++) {
             if ((double) maxLogit - scaled[i] > maxDistance) {

@@ -3,20 +3,24 @@ package org.steelworks.gpu.tensor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.IntConsumer;
 
 /**
- * Processes the parts of a bucket in parallel. The calling thread takes part and also runs the sequential step. Only
+ * Processes parts of some work in parallel, such as those of a bucket. The calling thread takes part and also runs the sequential step. Only
  * one thread may call it at a time.
  */
 public final class PartThreads implements AutoCloseable {
+    /** An idle thread ends after this time, and the next call starts it again. */
+    private static final int IDLE_SECONDS = 60;
+
     private final int workerCount;
     /** Null if only the calling thread is used. */
-    private final ExecutorService threads;
+    private final ThreadPoolExecutor threads;
 
     /**
      * @param name the prefix of the threads' names
@@ -27,11 +31,15 @@ public final class PartThreads implements AutoCloseable {
         AtomicInteger number = new AtomicInteger();
         this.threads = workerCount == 0
                 ? null
-                : Executors.newFixedThreadPool(workerCount, body -> {
-                    Thread thread = new Thread(body, name + "-" + number.incrementAndGet());
-                    thread.setDaemon(true);
-                    return thread;
-                });
+                : new ThreadPoolExecutor(
+                        workerCount, workerCount, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), body -> {
+                            Thread thread = new Thread(body, name + "-" + number.incrementAndGet());
+                            thread.setDaemon(true);
+                            return thread;
+                        });
+        if (this.threads != null) {
+            this.threads.allowCoreThreadTimeOut(true);
+        }
     }
 
     /** Tracks the claimed and completed parts of one call. */

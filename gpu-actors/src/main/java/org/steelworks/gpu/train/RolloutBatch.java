@@ -1,14 +1,11 @@
 package org.steelworks.gpu.train;
 
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.steelworks.core.reward.RewardFunction.Answer;
-import org.steelworks.core.tensor.AlignedBuffers;
-import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.gpu.generate.SamplingRule;
@@ -27,7 +24,7 @@ final class RolloutBatch implements AutoCloseable {
     private final DeviceVectors weights;
     private final Set<Integer> stopIds;
     private final BooleanSupplier cancelled;
-    private final int vocabSize;
+    private final RowSampler sampler;
     private final List<Row> active = new ArrayList<>();
 
     /** One sequence in the batch: its prompt, generated tokens and KV cache. */
@@ -47,11 +44,8 @@ final class RolloutBatch implements AutoCloseable {
             this.length = prompt.length;
         }
 
-        void sample(ByteBuffer logits, int row) {
-            float[] rowLogits = new float[vocabSize];
-            logits.asFloatBuffer().get(row * vocabSize, rowLogits);
-            tokens[length] =
-                    SamplingRule.next(rowLogits, Arrays.copyOf(tokens, length), sampling, length - promptLength);
+        void sample(float[] logits) {
+            tokens[length] = SamplingRule.next(logits, Arrays.copyOf(tokens, length), sampling, length - promptLength);
             length++;
         }
 
@@ -68,32 +62,36 @@ final class RolloutBatch implements AutoCloseable {
         }
     }
 
-    RolloutBatch(SteelDecoder decoder, DeviceVectors weights, Set<Integer> stopIds, BooleanSupplier cancelled) {
+    RolloutBatch(
+            SteelDecoder decoder,
+            DeviceVectors weights,
+            RowSampler sampler,
+            Set<Integer> stopIds,
+            BooleanSupplier cancelled) {
         this.decoder = decoder;
         this.weights = weights;
         this.stopIds = stopIds;
         this.cancelled = cancelled;
-        this.vocabSize = decoder.table().spec().vocabSize();
+        this.sampler = sampler;
     }
 
     /** Generates and returns the completions of each group. */
     List<List<Answer>> generate(List<Rollouts.Group> groups) {
-        long rows = groups.stream().mapToLong(group -> group.samplings().size()).sum();
-        ByteBuffer logits = AlignedBuffers.allocate(DType.F32, rows * vocabSize);
+        // The buffer grows at most once for a batch.
+        sampler.logits(
+                groups.stream().mapToInt(group -> group.samplings().size()).sum());
         decoder.reserveCaches(groups.stream()
                 .mapToLong(group -> (long) group.samplings().size()
                         * BatchGenerator.capacity(decoder.table().spec(), group.prompt().length, group.maxNewTokens()))
                 .sum());
-        List<List<Row>> groupRows =
-                groups.stream().map(group -> prefill(group, logits)).toList();
+        List<List<Row>> groupRows = groups.stream().map(this::prefill).toList();
         dropFinished();
         while (!active.isEmpty()) {
             int[] ids = active.stream().mapToInt(Row::lastToken).toArray();
             List<KvCache> caches = active.stream().map(row -> row.cache).toList();
-            decoder.decodeStep(ids, weights, caches, ids.length, firstRows(logits, ids.length), cancelled);
-            for (int i = 0; i < ids.length; i++) {
-                active.get(i).sample(logits, i);
-            }
+            decoder.decodeStep(ids, weights, caches, ids.length, sampler.logits(ids.length), cancelled);
+            sampler.sample(
+                    ids.length, row -> row, (logits, row) -> active.get(row).sample(logits));
             dropFinished();
         }
         return groupRows.stream()
@@ -105,21 +103,17 @@ final class RolloutBatch implements AutoCloseable {
      * Prefills a prompt once, copies its KV cache to every sequence of the group, and samples each sequence's first
      * token.
      */
-    private List<Row> prefill(Rollouts.Group group, ByteBuffer logits) {
+    private List<Row> prefill(Rollouts.Group group) {
         int first = active.size();
         group.samplings().forEach(sampling -> active.add(new Row(group.prompt(), sampling, group.maxNewTokens())));
         List<Row> rows = List.copyOf(active.subList(first, active.size()));
         KvCache promptCache = rows.get(0).cache;
         try (DeviceTensor hiddenStates = decoder.prefill(group.prompt(), weights, promptCache, cancelled)) {
-            decoder.nextTokenLogits(hiddenStates, weights, firstRows(logits, 1), cancelled);
+            decoder.nextTokenLogits(hiddenStates, weights, sampler.logits(1), cancelled);
         }
         rows.stream().skip(1).forEach(row -> decoder.copyCachePrefix(promptCache, row.cache, group.prompt().length));
-        rows.forEach(row -> row.sample(logits, 0));
+        sampler.sample(rows.size(), row -> 0, (logits, row) -> rows.get(row).sample(logits));
         return rows;
-    }
-
-    private ByteBuffer firstRows(ByteBuffer logits, int rows) {
-        return logits.slice(0, rows * vocabSize * Float.BYTES).order(logits.order());
     }
 
     private void dropFinished() {

@@ -43,6 +43,7 @@ final class Rollouts implements AutoCloseable {
     private final SteelDecoder decoder;
     private final RunSetup setup;
     private final int threads;
+    private final RowSampler sampler;
     /** The CPU decoder's copy of the weights; null until it is needed. */
     private PackedWeights packed;
 
@@ -54,6 +55,7 @@ final class Rollouts implements AutoCloseable {
         this.decoder = decoder;
         this.setup = setup;
         this.threads = threads;
+        this.sampler = new RowSampler(decoder.placement(), setup.model().vocabSize(), threads);
     }
 
     /** Derives a distinct sampling seed for each answer of each sample. */
@@ -94,7 +96,7 @@ final class Rollouts implements AutoCloseable {
                 answers.addAll(generateBatch(new VectorDecoder(model(weights), 0), batchGroups, stopIds, cancelled));
                 continue;
             }
-            try (RolloutBatch batch = new RolloutBatch(decoder, weights, stopIds, cancelled)) {
+            try (RolloutBatch batch = new RolloutBatch(decoder, weights, sampler, stopIds, cancelled)) {
                 answers.addAll(batch.generate(batchGroups));
             }
         }
@@ -139,7 +141,7 @@ final class Rollouts implements AutoCloseable {
         if (weights.isAdapter()) {
             LoraAdapter adapter =
                     LoraAdapter.read(weights.host().table(), PackedWeights.Source.of(weights.host())::read);
-            close();
+            closeModel();
             model = new VectorModel(packed, PackedAdapter.of(adapter), threads);
         } else if (model == null) {
             model = new VectorModel(packed, threads);
@@ -150,7 +152,7 @@ final class Rollouts implements AutoCloseable {
             Decoder<?> batchDecoder, List<Group> groups, Set<Integer> stopIds, BooleanSupplier cancelled) {
         int rows = groups.stream().mapToInt(group -> group.samplings.size()).sum();
         List<List<AnswerCollector>> collectors = new ArrayList<>();
-        try (BatchGenerator<?> generator = new BatchGenerator<>(batchDecoder, rows)) {
+        try (BatchGenerator<?> generator = new BatchGenerator<>(batchDecoder, rows, threads)) {
             for (Group group : groups) {
                 List<AnswerCollector> groupCollectors = Stream.generate(AnswerCollector::new)
                         .limit(group.samplings.size())
@@ -175,6 +177,11 @@ final class Rollouts implements AutoCloseable {
 
     @Override
     public void close() {
+        sampler.close();
+        closeModel();
+    }
+
+    private void closeModel() {
         if (model != null) {
             model.close();
         }
