@@ -40,7 +40,7 @@ public final class SpilledAdapter implements WeightSource {
      */
     public SpilledAdapter(AdaptedModel model, Path file) throws IOException {
         model.checkBase(model.base().digest());
-        this.base = model.base();
+        this.base = model.frozenWeights();
         this.rank = model.adapter().rank();
         this.scale = model.adapter().scale();
         this.file = file;

@@ -108,6 +108,9 @@ public final class ManifestCodec {
         ObjectNode lora = JsonNodeFactory.instance.objectNode();
         lora.put("rank", spec.rank()).put("alpha", spec.alpha());
         spec.targets().forEach(lora.putArray("targets")::add);
+        if (facts.model().hasNf4Base()) {
+            lora.put("base", spec.base().key());
+        }
         return lora.put("base_digest", facts.base().digest())
                 .put("base_folder", facts.base().folder());
     }
@@ -116,7 +119,10 @@ public final class ManifestCodec {
         List<String> targets = new ArrayList<>();
         required(lora, "targets").forEach(target -> targets.add(target.asText()));
         return new LoraSpec(
-                nonNegativeInt(lora, "rank"), required(lora, "alpha").asDouble(), targets);
+                nonNegativeInt(lora, "rank"),
+                required(lora, "alpha").asDouble(),
+                targets,
+                LoraSpec.BaseFormat.parse(lora.path("base").textValue()));
     }
 
     private static void appendField(StringBuilder text, String key, JsonNode value) {

@@ -47,15 +47,23 @@ public final class AdaptedModel implements WeightSource, Closeable {
     private final ModelImport base;
     private final LoraAdapter adapter;
     private final LoraSpec lora;
+    private final WeightSource frozenWeights;
     private String baseDigest;
     private boolean baseVerified;
     private boolean baseDiffers;
 
-    private AdaptedModel(String name, ModelImport base, LoraAdapter adapter, LoraSpec lora, String baseDigest) {
+    private AdaptedModel(
+            String name,
+            ModelImport base,
+            LoraAdapter adapter,
+            LoraSpec lora,
+            String baseDigest,
+            LoraSpec.BaseFormat format) {
         this.name = name;
         this.base = base;
         this.adapter = adapter;
         this.lora = lora;
+        this.frozenWeights = format == LoraSpec.BaseFormat.NF4 ? new Nf4Source(base.table(), base) : base;
         this.baseDigest = baseDigest;
     }
 
@@ -101,7 +109,8 @@ public final class AdaptedModel implements WeightSource, Closeable {
                 base,
                 adapter,
                 facts.model().lora(),
-                facts.base().digest());
+                facts.base().digest(),
+                facts.model().lora().base());
     }
 
     private static List<String> shapes(ModelSpec spec) {
@@ -161,7 +170,13 @@ public final class AdaptedModel implements WeightSource, Closeable {
         ModelImport base =
                 ModelImport.open(baseFolder, baseSpec(folder.toString(), baseFolder, PeftConfig.BASE_OVERRIDE_HINT));
         try {
-            return new AdaptedModel(folder.toString(), base, PeftWeights.read(config, base), null, config.baseDigest());
+            return new AdaptedModel(
+                    folder.toString(),
+                    base,
+                    PeftWeights.read(config, base),
+                    null,
+                    config.baseDigest(),
+                    config.baseFormat());
         } catch (IOException | RuntimeException e) {
             try (base) {
                 throw e;
@@ -175,6 +190,15 @@ public final class AdaptedModel implements WeightSource, Closeable {
      */
     public ModelImport base() {
         return base;
+    }
+
+    /** Returns the values that the adapter was trained on: those of {@link #base}, or their quantized ones. */
+    public WeightSource frozenWeights() {
+        return frozenWeights;
+    }
+
+    public boolean hasNf4Base() {
+        return frozenWeights instanceof Nf4Source;
     }
 
     /**
@@ -248,11 +272,13 @@ public final class AdaptedModel implements WeightSource, Closeable {
         return baseDigest;
     }
 
-    /** Returns a digest that identifies this adapter combined with the given base model. */
+    /** Returns a digest that identifies this adapter combined with the base model whose files have the given digest. */
     public Digest128 digest(Digest128 baseWeightsDigest) {
         DigestStream stream = new DigestStream();
-        stream.put(StandardCharsets.UTF_8.encode(
-                baseWeightsDigest.hex() + adapter.scale() + adapter.modules().keySet()));
+        stream.put(StandardCharsets.UTF_8.encode(baseWeightsDigest.hex()
+                + adapter.scale()
+                + adapter.modules().keySet()
+                + (hasNf4Base() ? LoraSpec.BaseFormat.NF4.key() : "")));
         for (LoraAdapter.LowRank module : adapter.modules().values()) {
             ByteBuffer bytes = ByteBuffer.allocate((module.a().length + module.b().length) * Float.BYTES)
                     .order(ByteOrder.LITTLE_ENDIAN);
@@ -266,7 +292,7 @@ public final class AdaptedModel implements WeightSource, Closeable {
     public void read(Parameter parameter, long first, ByteBuffer out) throws IOException {
         checkBase();
         FloatBuffer range = out.slice().order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();
-        base.read(parameter, first, out);
+        frozenWeights.read(parameter, first, out);
         adapter.mergeInto(parameter, first, range);
     }
 

@@ -64,10 +64,23 @@ public record ModelCard(String title, List<String> provenance, List<Score> score
         provenance.forEach(line -> text.append("- ").append(line).append('\n'));
         text.append("\n## Adapter\n\n| item | value |\n|---|---|\n");
         appendRow(text, "base model", base);
+        boolean quantized = lora.base() == LoraSpec.BaseFormat.NF4;
+        if (quantized) {
+            appendRow(text, "base format", "NF4 in blocks of 64, without double quantization (QLoRA)");
+        }
         appendRow(text, "rank", lora.rank());
         appendRow(text, "alpha", lora.alpha());
         appendRow(text, "targets", String.join(", ", lora.targets()));
         appendEvaluation(text);
+        if (quantized) {
+            String loader = wrapped ? WRAPPER_LOADER : "AutoModelForCausalLM";
+            return text.append("\n## Use\n\n```python\nfrom peft import PeftModel\nfrom transformers import " + loader)
+                    .append(", BitsAndBytesConfig\n\n")
+                    .append("nf4 = BitsAndBytesConfig(load_in_4bit=True, bnb_4bit_quant_type=\"nf4\")\n")
+                    .append("base = " + loader + ".from_pretrained(\"BASE\", quantization_config=nf4)\n")
+                    .append("model = PeftModel.from_pretrained(base, \"PATH\")\n```\n")
+                    .toString();
+        }
         if (wrapped) {
             return text.append("\n## Use\n\n```python\nfrom peft import PeftModel\nfrom transformers import "
                             + WRAPPER_LOADER)

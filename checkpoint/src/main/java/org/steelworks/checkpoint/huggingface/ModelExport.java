@@ -135,7 +135,7 @@ public final class ModelExport {
         boolean wrapped = ModelWrapper.isIn(base);
         Map<String, byte[]> smallFiles = new LinkedHashMap<>();
         smallFiles.put(PeftConfig.FILE, json(PeftConfig.toJson(wrapped ? inWrapper(lora, spec) : lora, base)));
-        smallFiles.put(PeftConfig.BASE_FILE, json(PeftConfig.baseDigestJson(model.baseDigest())));
+        smallFiles.put(PeftConfig.BASE_FILE, json(PeftConfig.baseJson(model.baseDigest(), lora.base())));
         smallFiles.put(
                 "generation_config.json",
                 json(usage.generationConfigOrDefault(HuggingFaceConfig.generationConfig(spec, settings.doSample()))));
@@ -158,13 +158,10 @@ public final class ModelExport {
 
     /** Names each target in full, because the modules for images have the same short names. */
     private static LoraSpec inWrapper(LoraSpec lora, ModelSpec spec) {
-        return new LoraSpec(
-                lora.rank(),
-                lora.alpha(),
-                LoraSpec.supportedModules(spec, 0, spec.layers()).stream()
-                        .filter(lora::adapts)
-                        .map(TensorNames.IN_WRAPPER::stored)
-                        .toList());
+        return lora.withTargets(LoraSpec.supportedModules(spec, 0, spec.layers()).stream()
+                .filter(lora::adapts)
+                .map(TensorNames.IN_WRAPPER::stored)
+                .toList());
     }
 
     /** Verifies the written folder before it is renamed to its final name. */

@@ -29,7 +29,7 @@ public final class PeftConfig {
     public static final String WEIGHTS = "adapter_model.safetensors";
 
     /**
-     * The file in which an export records its base model's digest. It is separate because PEFT warns about unknown
+     * The file in which an export records its base model's digest and format. It is separate because PEFT warns about unknown
      * config keys.
      */
     public static final String BASE_FILE = "steelworks_base.json";
@@ -40,6 +40,7 @@ public final class PeftConfig {
     public static final String BASE_OVERRIDE_HINT = "with --base, or as " + BASE_MODEL_KEY + " in " + FILE;
 
     private static final String DIGEST_KEY = "weights_digest";
+    private static final String FORMAT_KEY = "format";
     private static final long MAX_BYTES = 1 << 20;
 
     /** Keys that are supported or matter only in training. Any other key must be null, false or empty. */
@@ -230,8 +231,21 @@ public final class PeftConfig {
 
     /** Returns the base model's digest, or null unless Steelworks exported the adapter. */
     String baseDigest() throws IOException {
+        return baseValue(DIGEST_KEY);
+    }
+
+    /** The format in which the base was trained on. Only an export of Steelworks records a quantized one. */
+    LoraSpec.BaseFormat baseFormat() throws IOException {
+        try {
+            return LoraSpec.BaseFormat.parse(baseValue(FORMAT_KEY));
+        } catch (IllegalArgumentException e) {
+            throw new FormatException(folder.resolve(BASE_FILE) + ": " + e.getMessage(), e);
+        }
+    }
+
+    private String baseValue(String key) throws IOException {
         Path file = folder.resolve(BASE_FILE);
-        return Files.isRegularFile(file) ? json(file).path(DIGEST_KEY).textValue() : null;
+        return Files.isRegularFile(file) ? json(file).path(key).textValue() : null;
     }
 
     /**
@@ -256,7 +270,8 @@ public final class PeftConfig {
     }
 
     /** The content of {@link #BASE_FILE}. */
-    static ObjectNode baseDigestJson(String digest) {
-        return JsonNodeFactory.instance.objectNode().put(DIGEST_KEY, digest);
+    static ObjectNode baseJson(String digest, LoraSpec.BaseFormat format) {
+        ObjectNode base = JsonNodeFactory.instance.objectNode().put(DIGEST_KEY, digest);
+        return format == LoraSpec.BaseFormat.UNQUANTIZED ? base : base.put(FORMAT_KEY, format.key());
     }
 }

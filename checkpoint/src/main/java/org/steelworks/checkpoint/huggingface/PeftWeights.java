@@ -5,7 +5,6 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -91,22 +90,13 @@ final class PeftWeights {
                 .map(parameter -> new SafetensorsHeader.TensorSpec(
                         PREFIX + names.stored(parameter.name()), type, parameter.shape()))
                 .toList());
-        Map<String, float[]> values = new HashMap<>();
-        adapter.modules().forEach((module, matrices) -> {
-            values.put(module + LoraAdapter.A_SUFFIX, matrices.a());
-            values.put(module + LoraAdapter.B_SUFFIX, matrices.b());
-        });
-        WeightSource source = (parameter, first, out) -> {
-            out.asFloatBuffer().put(values.get(parameter.name()), (int) first, out.remaining() / Float.BYTES);
-            out.position(out.limit());
-        };
         return new ExportFile(
                 PeftConfig.WEIGHTS,
                 header.fileBytes(),
                 new ShardContent(
                         header,
                         name -> table.find(TensorNames.inTable(table.spec(), name.substring(PREFIX.length()))),
-                        source,
+                        adapter::read,
                         Map.of()));
     }
 

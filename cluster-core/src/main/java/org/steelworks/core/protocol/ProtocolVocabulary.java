@@ -173,6 +173,7 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 BlockSpec.DeltaRule.class,
                 LayerType.class,
                 ModuleRole.class,
-                DistillSpec.class);
+                DistillSpec.class,
+                LoraSpec.BaseFormat.class);
     }
 }

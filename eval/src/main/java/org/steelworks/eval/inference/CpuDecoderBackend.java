@@ -30,9 +30,10 @@ record CpuDecoderBackend(PackedBase base, VectorModel model, Digest128 digest, M
         PackedAdapter adapter = PackedAdapter.NONE;
         Digest128 digest = base.digest();
         if (source instanceof AdaptedModel adapted) {
-            adapted.checkBase(base.digest());
+            Digest128 files = adapted.hasNf4Base() ? adapted.base().digest() : base.digest();
+            adapted.checkBase(files);
             adapter = PackedAdapter.of(adapted.adapter());
-            digest = adapted.digest(base.digest());
+            digest = adapted.digest(files);
         }
         return new CpuDecoderBackend(
                 base,

@@ -11,6 +11,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.huggingface.InferenceDefaults;
+import org.steelworks.checkpoint.huggingface.Nf4Source;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.model.ParameterInit;
@@ -105,7 +106,9 @@ public final class LanguageModel implements AutoCloseable {
     public static LanguageModel load(ModelChoice choice, ModelDevice modelDevice, Consumer<ModelSize> memoryCheck)
             throws IOException {
         try (ModelFolder folder = ModelFolder.open(choice.path(), choice.base())) {
-            ModelSize size = ModelSize.of(folder, modelDevice);
+            WeightSource weights =
+                    choice.nf4() ? new Nf4Source(ParameterTable.of(folder.spec()), folder.source()) : folder.source();
+            ModelSize size = ModelSize.of(folder, weights, modelDevice);
             memoryCheck.accept(size);
             Optional<Tokenizer> loadedTokenizer = openTokenizer(folder, choice.tokenizer());
             try {
@@ -118,8 +121,7 @@ public final class LanguageModel implements AutoCloseable {
                         loadedTokenizer.isEmpty() || choice.thinking() == Thinking.AUTO
                                 ? Optional.empty()
                                 : withThinking(loadedTokenizer.get(), trainedPrompt, choice.thinking());
-                LanguageModel model =
-                        start(folder.name(), size, folder.notes(), folder.source(), loadedTokenizer, modelDevice);
+                LanguageModel model = start(folder.name(), size, folder.notes(), weights, loadedTokenizer, modelDevice);
                 model.trainedPrompt = trainedPrompt;
                 model.templateOverride = templateOverride;
                 model.eosTokenIds = eosTokenIds;
@@ -430,7 +432,8 @@ public final class LanguageModel implements AutoCloseable {
     }
 
     private SharedGenerator.DeviceRunner deviceRunner(Decoder<?> batchDecoder, int batchSize) {
-        BatchGenerator<?> generator = new BatchGenerator<>(batchDecoder, batchSize, size.device().samplingThreads());
+        BatchGenerator<?> generator =
+                new BatchGenerator<>(batchDecoder, batchSize, size.device().samplingThreads());
         return (description, body) -> onDevice(description, () -> {
             body.accept(generator);
             return null;

@@ -55,6 +55,10 @@ public record ModelDevice(
                 : decoderThreads;
     }
 
+    TrainSpec.Device kind() {
+        return isGpu() ? TrainSpec.Device.CUDA : TrainSpec.Device.CPU;
+    }
+
     public boolean isGpu() {
         return placement == Placement.CUDA;
     }

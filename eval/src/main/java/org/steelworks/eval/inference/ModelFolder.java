@@ -244,9 +244,12 @@ public final class ModelFolder implements Closeable {
 
     /** Describes the provenance of the weights, for an export's model card. */
     public String provenance() {
-        return source instanceof AdaptedModel adapted && adapted.hasDifferentBase()
-                ? provenance + ", with another base than in training"
-                : provenance;
+        if (!(source instanceof AdaptedModel adapted)) {
+            return provenance;
+        }
+        return provenance
+                + (adapted.hasDifferentBase() ? ", with another base than in training" : "")
+                + (adapted.hasNf4Base() ? ", on the base's values after quantization to NF4 (QLoRA)" : "");
     }
 
     /**

@@ -2,12 +2,14 @@ package org.steelworks.eval.inference;
 
 import java.io.IOException;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.Nf4Source;
+import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.generate.VectorDecoder;
 import org.steelworks.gpu.plan.DecodingPlan;
 import org.steelworks.gpu.plan.InferenceFit;
+import org.steelworks.gpu.plan.Nf4Plan;
 import org.steelworks.gpu.vector.PackedAdapter;
 import org.steelworks.gpu.vector.PackedWeights;
 import org.steelworks.gpu.vector.WeightFormat;
@@ -26,14 +28,24 @@ public record ModelSize(
         public static final SharedWeights NONE = new SharedWeights("", 0);
     }
 
-    static ModelSize of(ModelFolder folder, ModelDevice modelDevice) throws IOException {
-        ModelSize base = of(folder.spec(), folder.isBf16(), modelDevice);
-        String key = PackedBase.key(folder.source(), modelDevice.int8());
+    /** @param source the folder's weights, or their quantized values */
+    static ModelSize of(ModelFolder folder, WeightSource source, ModelDevice modelDevice) throws IOException {
+        boolean quantized = Nf4Source.within(source).isPresent();
+        ModelSize base = of(folder.spec(), !quantized && folder.isBf16(), modelDevice);
+        long adapterBytes = source instanceof AdaptedModel adapted ? PackedAdapter.bytes(adapted.adapter()) : 0;
+        // The CPU decoder is much faster, but it holds the expanded weights.
+        boolean expands = base.usesCpuDecoder
+                && (modelDevice.int8()
+                        || base.weightBytes <= Runtime.getRuntime().maxMemory() / 3 * 2);
+        if (quantized && !expands) {
+            Nf4Plan plan = new Nf4Plan(ParameterTable.of(base.spec), modelDevice.precision());
+            long bytes = plan.weightBytes() + plan.expansionBytes(modelDevice.kind()) + adapterBytes;
+            return new ModelSize(base.spec, bytes, false, SharedWeights.NONE, modelDevice);
+        }
+        String key = PackedBase.key(source, modelDevice.int8());
         if (!base.usesCpuDecoder || key.isEmpty()) {
             return base;
         }
-        long adapterBytes =
-                folder.source() instanceof AdaptedModel adapted ? PackedAdapter.bytes(adapted.adapter()) : 0;
         return new ModelSize(
                 base.spec,
                 base.weightBytes + adapterBytes,
@@ -58,15 +70,14 @@ public record ModelSize(
 
     /** The size of one sequence's KV cache. With windows or states, it is not proportional to the length. */
     public long kvCacheBytes(int positions) {
-        TrainSpec.Device kind = device.isGpu() ? TrainSpec.Device.CUDA : TrainSpec.Device.CPU;
         return usesCpuDecoder
                 ? VectorDecoder.cacheBytes(spec, positions)
-                : new DecodingPlan(spec, kind, device.precision()).cacheBytes(positions);
+                : new DecodingPlan(spec, device.kind(), device.precision()).cacheBytes(positions);
     }
 
     /** The model's GPU memory needs at the given decoding batch size. */
     public InferenceFit onGpu(int batchSize) {
-        return new InferenceFit(spec, device.precision(), batchSize);
+        return new InferenceFit(spec, device.precision(), batchSize, weightBytes);
     }
 
     /** The model's total device memory, including {@code kvCacheBytes} bytes of KV caches. */

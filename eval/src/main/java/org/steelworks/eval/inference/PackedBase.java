@@ -5,8 +5,10 @@ import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.ModelImport;
+import org.steelworks.checkpoint.huggingface.Nf4Source;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
@@ -24,12 +26,15 @@ record PackedBase(PackedWeights weights, Digest128 digest) {
 
     /** The weights that are packed: an adapter's base, or else the source itself. */
     static WeightSource baseOf(WeightSource source) {
-        return source instanceof AdaptedModel adapted ? adapted.base() : source;
+        return source instanceof AdaptedModel adapted ? adapted.frozenWeights() : source;
     }
 
     /** Returns a key that is equal for sources that share packed weights, or empty if the source cannot share them. */
     static String key(WeightSource source, boolean int8) throws IOException {
-        return baseOf(source) instanceof ModelImport files ? files.identity() + int8 : "";
+        Optional<Nf4Source> quantized = Nf4Source.within(source);
+        return quantized.map(Nf4Source::original).orElse(baseOf(source)) instanceof ModelImport files
+                ? files.identity() + int8 + (quantized.isPresent() ? "nf4" : "")
+                : "";
     }
 
     static PackedBase of(ParameterTable table, WeightSource source, boolean int8) throws IOException {

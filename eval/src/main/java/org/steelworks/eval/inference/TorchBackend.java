@@ -2,11 +2,14 @@ package org.steelworks.eval.inference;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.Nf4Source;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
@@ -14,6 +17,7 @@ import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.score.Likelihood;
@@ -26,6 +30,7 @@ import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.EvaluationKernels;
 import org.steelworks.gpu.model.MicroBatch;
 import org.steelworks.gpu.model.MicroBatchLoss;
+import org.steelworks.gpu.model.Nf4Loader;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.tensor.FlatVectors;
@@ -33,6 +38,7 @@ import org.steelworks.gpu.tensor.FlatVectors;
 /**
  * The libtorch backend, used for GPUs, bf16-mixed, Steel-LLM's variants and CPUs without FMA.
  *
+ * @param quantizedBase the weights below an adapter that is not merged
  * @param withinWindow decodes the short sequences of a model that needs the general block only beyond its window
  */
 record TorchBackend(
@@ -40,13 +46,17 @@ record TorchBackend(
         KernelLibrary library,
         SteelDecoder network,
         Optional<SteelDecoder> withinWindow,
-        DeviceVectors deviceWeights)
+        DeviceVectors deviceWeights,
+        Optional<DeviceVectors> quantizedBase)
         implements Backend {
     static TorchBackend open(ParameterTable table, WeightSource source, ModelDevice device) throws IOException {
         KernelLibrary library = KernelLibrary.open(device.placement());
         try {
-            SteelDecoder network = new SteelDecoder(library, table, device.precision());
             DType matrixType = device.precision() == TrainSpec.Precision.FP32 ? DType.F32 : DType.BF16;
+            if (Nf4Source.within(source).isPresent()) {
+                return openQuantized(library, table, source, device, matrixType);
+            }
+            SteelDecoder network = new SteelDecoder(library, table, device.precision());
             DigestStream digest = new DigestStream();
             DeviceVectors.Reader reader = (vector, out) -> {
                 read(table, source, vector, FlatVectors.type(vector, matrixType), out);
@@ -62,15 +72,53 @@ record TorchBackend(
             } else {
                 deviceWeights = DeviceVectors.upload(library, table, matrixType, reader);
             }
-            Optional<SteelDecoder> withinWindow = network.decoding()
-                    .withinWindow()
-                    .map(plan ->
-                            new SteelDecoder(library, table, device.precision(), Arithmetic.NEWEST, plan.positions()));
-            return new TorchBackend(digest.digest(), library, network, withinWindow, deviceWeights);
+            return new TorchBackend(
+                    digest.digest(), library, network, withinWindow(library, network), deviceWeights, Optional.empty());
         } catch (IOException | RuntimeException e) {
             library.close();
             throw e;
         }
+    }
+
+    /** Keeps the matrices in 4 bits, and any adapter beside them, as in training. */
+    private static TorchBackend openQuantized(
+            KernelLibrary library, ParameterTable table, WeightSource source, ModelDevice device, DType matrixType)
+            throws IOException {
+        WeightSource original = Nf4Source.within(source).orElseThrow().original();
+        DigestStream digest = new DigestStream();
+        Nf4Loader.Source files = Nf4Loader.Source.of(table, (parameter, first, out) -> {
+            ByteBuffer filled = out.duplicate();
+            original.read(parameter, first, out);
+            digest.put(filled);
+        });
+        DeviceVectors base = Nf4Loader.load(library, table, matrixType, files, Nf4Loader.Storage.PRIVATE);
+        if (!(source instanceof AdaptedModel adapted)) {
+            SteelDecoder network = new SteelDecoder(library, table, device.precision());
+            digest.put(StandardCharsets.UTF_8.encode(LoraSpec.BaseFormat.NF4.key()));
+            return new TorchBackend(
+                    digest.digest(), library, network, withinWindow(library, network), base, Optional.empty());
+        }
+        adapted.checkBase(digest.digest());
+        FlatVectors adapter = FlatVectors.zeros(
+                ParameterTable.of(table.spec().withLora(adapted.adapter().spec())));
+        adapter.table().parameters().forEach(each -> adapted.adapter().read(each, 0, adapter.bytes(each)));
+        SteelDecoder network = new SteelDecoder(library, adapter.table(), device.precision());
+        DeviceVectors weights = network.bind(adapter);
+        weights.attachToBase(base);
+        return new TorchBackend(
+                adapted.digest(digest.digest()),
+                library,
+                network,
+                withinWindow(library, network),
+                weights,
+                Optional.of(base));
+    }
+
+    private static Optional<SteelDecoder> withinWindow(KernelLibrary library, SteelDecoder network) {
+        return network.decoding()
+                .withinWindow()
+                .map(plan -> new SteelDecoder(
+                        library, network.table(), plan.precision(), Arithmetic.NEWEST, plan.positions()));
     }
 
     private static void read(ParameterTable table, WeightSource source, FlatVector vector, DType type, ByteBuffer out)
@@ -137,6 +185,7 @@ record TorchBackend(
     @Override
     public void close() {
         deviceWeights.close();
+        quantizedBase.ifPresent(DeviceVectors::close);
         withinWindow.ifPresent(SteelDecoder::close);
         network.close();
         library.close();

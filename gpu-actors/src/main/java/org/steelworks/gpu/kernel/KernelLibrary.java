@@ -43,6 +43,7 @@ public final class KernelLibrary implements AutoCloseable {
             "lora.ts",
             "memory.ts",
             "muon.ts",
+            "nf4.ts",
             "objective.ts",
             "timing.ts");
 

@@ -21,6 +21,9 @@ final class BlockLayer implements Layer {
     private static final int MIXER = 0;
     private static final int MLP = 1;
 
+    /** The position of the matmul vector among the arguments of both kernels. */
+    private static final int MATRICES = 1;
+
     /** Where the new states begin in the results of {@code block_forward}, after the output and the saved tensors. */
     private static final int FIRST_STATE = 7;
 
@@ -124,6 +127,7 @@ final class BlockLayer implements Layer {
             Call mixer = pass.forward(MIXER, pass.scope.own(input), List.of());
             Call mlp = pass.forward(MLP, mixer.out(), List.of());
             DeviceTensor out = pass.scope.release(mlp.out());
+            pass.releaseMatrices();
             return new SavedActivations() {
                 @Override
                 public DeviceTensor out() {
@@ -154,9 +158,12 @@ final class BlockLayer implements Layer {
         private final DeviceVectors weights;
         private final int section;
         private final Positions positions;
-        private final DeviceTensor matmulWeights;
+        private final TensorScope matrices = new TensorScope();
         private final Gradients needed;
         private DeviceTensor spans;
+
+        /** Null until they are used. */
+        private DeviceTensor matmulWeights;
 
         Pass(DeviceVectors weights, int section, Positions positions, Gradients needed) {
             this.needed = needed;
@@ -164,7 +171,19 @@ final class BlockLayer implements Layer {
             this.section = section;
             this.positions = positions;
             this.spans = positions.spans;
-            this.matmulWeights = weightCast.cast(weights.matmul(section), scope);
+        }
+
+        private DeviceTensor matmulWeights() {
+            if (matmulWeights == null) {
+                matmulWeights = weightCast.layer(weights, section, matrices);
+            }
+            return matmulWeights;
+        }
+
+        /** The backward pass gets the matrices again, so that only one layer is expanded at a time. */
+        void releaseMatrices() {
+            matrices.close();
+            matmulWeights = null;
         }
 
         Call forward(int block, DeviceTensor h, List<DeviceTensor> states) {
@@ -173,7 +192,7 @@ final class BlockLayer implements Layer {
             boolean sliding = spec.layerType(layer) == LayerType.SLIDING_ATTENTION;
             List<DeviceTensor> arguments = List.of(
                     h,
-                    matmulWeights,
+                    matmulWeights(),
                     weights.fp32(section),
                     adapter(weights),
                     plans.get(layer).get(block),
@@ -196,6 +215,7 @@ final class BlockLayer implements Layer {
 
         DeviceTensor backward(Call call, DeviceTensor gradOutput, DeviceVectors gradients, boolean accumulate) {
             List<DeviceTensor> arguments = new ArrayList<>(call.arguments);
+            arguments.set(MATRICES, matmulWeights());
             arguments.addAll(List.of(
                     gradOutput,
                     gradients.isAdapter() ? nothing : gradients.matmul(section),
@@ -219,6 +239,7 @@ final class BlockLayer implements Layer {
         @Override
         public void close() {
             scope.close();
+            matrices.close();
         }
     }
 }

@@ -143,7 +143,7 @@ final class DecoderLayer implements Layer {
     @Override
     public DeviceTensor forwardNoGrad(DeviceVectors weights, int section, DeviceTensor input, Positions positions) {
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor matmulWeights = weightCast.cast(weights.matmul(section), scope);
+            DeviceTensor matmulWeights = weightCast.layer(weights, section, scope);
             DeviceTensor fp32Weights = weights.fp32(section);
             Attention attention = attention(scope, input, matmulWeights, fp32Weights, (PositionInfo) positions);
             if (dense) {
@@ -172,7 +172,7 @@ final class DecoderLayer implements Layer {
     private SavedActivations forwardAndSave(
             SavedTrace trace, DeviceVectors weights, int section, PositionInfo positions) {
         DeviceTensor fp32Weights = weights.fp32(section);
-        trace.matmulWeights = weightCast.cast(weights.matmul(section), trace.scope);
+        trace.matmulWeights = weightCast.layer(weights, section, trace.scope);
         trace.attention = attention(trace.scope, trace.input, trace.matmulWeights, fp32Weights, positions);
         DeviceTensor ffnInput = trace.attention.ffnInput;
         DeviceTensor residual = trace.attention.residual;
@@ -300,7 +300,7 @@ final class DecoderLayer implements Layer {
             return cachedForward.callWithList(
                     cached.caches().apply(section - 1),
                     input,
-                    weightCast.cast(weights.matmul(section), scope),
+                    weightCast.layer(weights, section, scope),
                     weights.fp32(section),
                     positions.cos,
                     positions.sin,

@@ -3,8 +3,11 @@ package org.steelworks.gpu.model;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -41,6 +44,12 @@ public final class DeviceVectors implements AutoCloseable {
 
     /** The element type of each device-only vector. */
     private Function<FlatVector, DType> deviceOnlyType = vector -> DType.F32;
+
+    /** The matmul vectors that are stored in 4 bits, by section. They have no tensor. */
+    private final Map<Integer, Nf4Matrices> quantized = new HashMap<>();
+
+    /** The buffers that tensors view, apart from {@link #host}. */
+    private final List<ByteBuffer> viewed = new ArrayList<>();
 
     private DeviceVectors(KernelLibrary library, ParameterTable table, FlatVectors host, boolean shared) {
         this.library = library;
@@ -93,16 +102,14 @@ public final class DeviceVectors implements AutoCloseable {
         if (library.memory().placement().sharesHostMemory()) {
             throw new IllegalArgumentException("a device that shares the host's memory needs no upload");
         }
-        DeviceVectors weights = new DeviceVectors(library, table, null, false);
-        weights.deviceOnlyType = vector -> FlatVectors.type(vector, matrixType);
+        DeviceVectors weights = frozen(library, table, matrixType);
         ByteBuffer staging = ByteBuffer.allocateDirect(
                 table.vectors().stream().mapToInt(weights::bytes).max().orElseThrow());
         try {
             for (FlatVector vector : table.vectors()) {
                 ByteBuffer values = staging.slice(0, weights.bytes(vector)).order(ByteOrder.LITTLE_ENDIAN);
                 reader.read(vector, values);
-                weights.vectors[vector.ordinal()] = weights.scope.own(
-                        library.toDevice(values.clear(), weights.deviceOnlyType.apply(vector), vector.length()));
+                weights.put(vector, values.clear());
             }
         } catch (IOException | RuntimeException e) {
             weights.close();
@@ -112,8 +119,34 @@ public final class DeviceVectors implements AutoCloseable {
             // model loads.
             BufferUtil.free(staging);
         }
+        return weights;
+    }
+
+    /** Creates weights that never change. The caller puts each vector. */
+    static DeviceVectors frozen(KernelLibrary library, ParameterTable table, DType matrixType) {
+        DeviceVectors weights = new DeviceVectors(library, table, null, false);
+        weights.deviceOnlyType = vector -> FlatVectors.type(vector, matrixType);
         Arrays.fill(weights.loaded, true);
         return weights;
+    }
+
+    void put(FlatVector vector, ByteBuffer values) {
+        vectors[vector.ordinal()] = scope.own(library.toDevice(values, deviceOnlyType.apply(vector), vector.length()));
+    }
+
+    void put(FlatVector vector, Nf4Matrices matrices) {
+        quantized.put(vector.section(), matrices);
+    }
+
+    /** Keeps a buffer reachable as long as this object, and returns it. */
+    ByteBuffer retain(ByteBuffer buffer) {
+        viewed.add(buffer);
+        return buffer;
+    }
+
+    /** Owns the tensors that are closed with this object. */
+    TensorScope scope() {
+        return scope;
     }
 
     /** Returns a device-only bf16 copy of these fp32 vectors. */
@@ -264,6 +297,11 @@ public final class DeviceVectors implements AutoCloseable {
     /** Returns a layer's adapter vector, or empty if the layer has no adapter. */
     Optional<DeviceTensor> adapter(int section) {
         return Optional.ofNullable(table.vector(section, VectorKind.FP32)).map(vector -> vectors[vector.ordinal()]);
+    }
+
+    /** Returns a layer's matmul vector if it is stored in 4 bits. */
+    Optional<Nf4Matrices> quantized(int section) {
+        return Optional.ofNullable(base.quantized.get(section));
     }
 
     DeviceTensor matmul(int section) {

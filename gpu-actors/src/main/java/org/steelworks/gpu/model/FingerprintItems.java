@@ -57,6 +57,10 @@ public final class FingerprintItems {
                 .ifPresent(distill -> items.put(
                         "kernels.distill",
                         equivalences.name(library.source(), TrainingKernels.ofDistillation(model, distill, length))));
+        if (model.hasNf4Base()) {
+            items.put("lora.base", model.lora().base().key());
+            items.put("kernels.nf4", equivalences.name(library.source(), List.of("nf4_expand", "nf4_words")));
+        }
         arithmetic.recordIn(items);
         items.put("head.chunk_rows", Integer.toString(Head.chunkRows(model.vocabSize(), library, train.precision())));
         items.put("gradient.squares", GradientMean.SQUARES_ORDER);

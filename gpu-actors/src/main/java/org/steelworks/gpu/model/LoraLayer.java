@@ -47,7 +47,7 @@ final class LoraLayer implements Layer {
     public DeviceTensor forwardNoGrad(DeviceVectors weights, int section, DeviceTensor input, Positions inputs) {
         DecoderLayer.PositionInfo positions = (DecoderLayer.PositionInfo) inputs;
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor matmulWeights = weightCast.cast(weights.matmul(section), scope);
+            DeviceTensor matmulWeights = weightCast.layer(weights, section, scope);
             return scope.release(forward(scope, weights, section, matmulWeights, input, positions)
                     .get(0));
         }
@@ -85,9 +85,10 @@ final class LoraLayer implements Layer {
     public SavedActivations forwardWithGrad(DeviceVectors weights, int section, DeviceTensor input, Positions inputs) {
         DecoderLayer.PositionInfo positions = (DecoderLayer.PositionInfo) inputs;
         TensorScope scope = new TensorScope();
-        try {
+        // The backward pass gets the matrices again, so that only one layer is expanded at a time.
+        try (TensorScope matrices = new TensorScope()) {
             scope.own(input);
-            DeviceTensor matmulWeights = weightCast.cast(weights.matmul(section), scope);
+            DeviceTensor matmulWeights = weightCast.layer(weights, section, matrices);
             List<DeviceTensor> results = forward(scope, weights, section, matmulWeights, input, positions);
             DeviceTensor out = scope.release(results.get(0));
             List<DeviceTensor> saved = new ArrayList<>(results.subList(1, results.size()));
@@ -103,21 +104,23 @@ final class LoraLayer implements Layer {
                 @Override
                 public DeviceTensor backward(
                         DeviceTensor gradOutput, DeviceVectors parameterGradients, boolean accumulate) {
-                    return library.kernel("lora_backward")
-                            .callWithList(
-                                    saved,
-                                    gradOutput,
-                                    input,
-                                    matmulWeights,
-                                    weights.fp32(section),
-                                    adapter(weights, section),
-                                    adapterSizes.get(section - 1),
-                                    scale,
-                                    positions.cos(),
-                                    positions.sin(),
-                                    adapter(parameterGradients, section),
-                                    library.gradientMode(accumulate),
-                                    dims);
+                    try (TensorScope again = new TensorScope()) {
+                        return library.kernel("lora_backward")
+                                .callWithList(
+                                        saved,
+                                        gradOutput,
+                                        input,
+                                        weightCast.layer(weights, section, again),
+                                        weights.fp32(section),
+                                        adapter(weights, section),
+                                        adapterSizes.get(section - 1),
+                                        scale,
+                                        positions.cos(),
+                                        positions.sin(),
+                                        adapter(parameterGradients, section),
+                                        library.gradientMode(accumulate),
+                                        dims);
+                    }
                 }
 
                 @Override
@@ -140,7 +143,7 @@ final class LoraLayer implements Layer {
                     .callWithList(
                             cached.caches().apply(section - 1),
                             input,
-                            weightCast.cast(weights.matmul(section), scope),
+                            weightCast.layer(weights, section, scope),
                             weights.fp32(section),
                             adapter(weights, section),
                             adapterSizes.get(section - 1),

@@ -23,6 +23,13 @@ final class WeightCast {
         return isMixedPrecision;
     }
 
+    /** Returns a layer's matmul vector in the matmul dtype, expanded if it is quantized. {@code scope} owns any copy. */
+    DeviceTensor layer(DeviceVectors weights, int section, TensorScope scope) {
+        return weights.quantized(section)
+                .map(matrices -> scope.own(matrices.expand()))
+                .orElseGet(() -> cast(weights.matmul(section), scope));
+    }
+
     /**
      * Returns the weights in the matmul dtype. {@code scope} owns any copy. Weights that are already bf16 are not
      * copied.

@@ -42,6 +42,7 @@ public record DevicePlan(long weights, long teacher, long gradients, long activa
         long activations = Math.max(
                 new ActivationPlan(table.spec(), train, shape, headChunkRows, false).peakBytes(),
                 shape.rolloutBytes(table.spec(), train));
+        activations += PassShape.expansionBytes(table, train);
         activations = Math.max(activations, MuonPlan.of(table, train).deviceBytes());
         int elementBytes = train.reduceDtype().dtype().bytes();
         // Casting a leaf's gradient to bf16 on the device needs a buffer for one flat vector.

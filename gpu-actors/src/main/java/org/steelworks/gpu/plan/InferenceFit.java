@@ -16,8 +16,13 @@ public final class InferenceFit {
      * @param batchSize the batch size of a decoding step
      */
     public InferenceFit(ModelSpec model, TrainSpec.Precision precision, int batchSize) {
+        this(model, precision, batchSize, weightBytes(model, precision));
+    }
+
+    /** @param weights the size of the weights, which may be quantized */
+    public InferenceFit(ModelSpec model, TrainSpec.Precision precision, int batchSize, long weights) {
         this.decoding = new DecodingPlan(model.base(), TrainSpec.Device.CUDA, precision);
-        this.weights = weightBytes(model, precision);
+        this.weights = weights;
         this.batchSize = batchSize;
     }
 
@@ -90,7 +95,8 @@ public final class InferenceFit {
                         <= gpu.freeBytes()) {
             return "use --precision bf16-mixed";
         }
-        long singleRowBytes = new InferenceFit(decoding.model(), decoding.precision(), 1).bytesWithSequence(positions);
+        long singleRowBytes =
+                new InferenceFit(decoding.model(), decoding.precision(), 1, weights).bytesWithSequence(positions);
         return singleRowBytes <= gpu.freeBytes() ? "use fewer --slots" : null;
     }
 }

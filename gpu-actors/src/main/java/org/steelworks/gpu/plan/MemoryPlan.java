@@ -91,8 +91,10 @@ public record MemoryPlan(
         boolean isCpu = train.device() == TrainSpec.Device.CPU;
         long activations = isCpu
                 ? Math.max(
-                        new ActivationPlan(table.spec(), train, shape, headChunkRows, upcastsMatmuls).peakBytes(),
-                        shape.rolloutBytes(table.spec(), train))
+                                new ActivationPlan(table.spec(), train, shape, headChunkRows, upcastsMatmuls)
+                                        .peakBytes(),
+                                shape.rolloutBytes(table.spec(), train))
+                        + PassShape.expansionBytes(table, train)
                 : 0;
         MuonPlan muon = MuonPlan.of(table, train);
         activations = Math.max(activations, isCpu ? muon.deviceBytes() : muon.hostBytes());

@@ -55,9 +55,19 @@ public record PassShape(
                 rows, length, (long) rows * length, (long) rows * length, false, hasReference, sampledAnswers);
     }
 
-    /** The bytes of the reference model or LoRA's frozen base, in the compute dtype. */
+    /** The bytes of the reference model or LoRA's frozen base, as they are stored. */
     long referenceBytes(ParameterTable table, TrainSpec train) {
+        if (table.spec().hasNf4Base()) {
+            return new Nf4Plan(table.base(), train.precision()).weightBytes();
+        }
         return hasReference || table.spec().hasLora() ? computeWeightBytes(table.base(), train.precision()) : 0;
+    }
+
+    /** The bytes of the layer that a quantized base has expanded, or 0. */
+    static long expansionBytes(ParameterTable table, TrainSpec train) {
+        return table.spec().hasNf4Base()
+                ? new Nf4Plan(table.base(), train.precision()).expansionBytes(train.device())
+                : 0;
     }
 
     /** The bytes of all weights in the compute dtype. */

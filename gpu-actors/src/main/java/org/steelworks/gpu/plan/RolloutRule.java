@@ -14,9 +14,9 @@ public final class RolloutRule {
 
     private RolloutRule() {}
 
-    /** Whether rollouts use the CPU decoder, provided that the CPU has FMA. Otherwise they use libtorch. */
+    /** Whether rollouts use the CPU decoder, provided that the CPU has FMA. Otherwise they use libtorch. The CPU decoder would need all of a quantized base expanded. */
     public static boolean usesCpuDecoder(ModelSpec model, TrainSpec train) {
-        return train.device() == TrainSpec.Device.CPU && model.feedForward().isSwiGlu();
+        return train.device() == TrainSpec.Device.CPU && model.feedForward().isSwiGlu() && !model.hasNf4Base();
     }
 
     /** @param prompts the number of prompts in a micro-batch */

@@ -1,5 +1,7 @@
 package org.steelworks.gpu.plan;
 
+import org.steelworks.core.spec.LoraSpec;
+import org.steelworks.core.spec.ModelSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -19,6 +21,8 @@ public record TrainingFit(
         ParameterTable table, TrainSpec train, int length, ObjectiveSpec objective, int headChunkRows) {
     /** The assumed maximum relative error of the activation estimate. */
     private static final double MAX_RELATIVE_ERROR = 0.25;
+
+    private static final int SUGGESTED_RANK = 16;
 
     /** The estimated peak. It excludes partial sums, which move to the host if they do not fit. */
     public long bytes() {
@@ -120,7 +124,15 @@ public record TrainingFit(
                 && !table.spec().hasLora()
                 && PassShape.computeWeightBytes(table, minMemorySpec.precision()) + plan.teacher() < gpu.usableBytes();
         if (loraHelps) {
-            return "train a LoRA adapter with lora.rank=16" + extraAdvice;
+            return "train a LoRA adapter with lora.rank=" + SUGGESTED_RANK + extraAdvice;
+        }
+        ModelSpec model = table.spec();
+        LoraSpec lora = model.hasLora() ? model.lora() : LoraSpec.allLinear(model, SUGGESTED_RANK, SUGGESTED_RANK);
+        ParameterTable quantized = ParameterTable.of(model.withLora(lora.withBase(LoraSpec.BaseFormat.NF4)));
+        if ((model.hasLora() || traits().kind().isFineTuning())
+                && new TrainingFit(quantized, minMemorySpec, length, objective, headChunkRows).fits(gpu)) {
+            return "train a LoRA adapter on 4-bit weights with "
+                    + (model.hasLora() ? "" : "lora.rank=" + SUGGESTED_RANK + " and ") + "lora.base=nf4" + extraAdvice;
         }
         return plan.teacher() > 0 ? "use a smaller distill.teacher, a smaller model or a larger GPU" : null;
     }

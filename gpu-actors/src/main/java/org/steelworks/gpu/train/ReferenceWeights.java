@@ -2,6 +2,7 @@ package org.steelworks.gpu.train;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -18,6 +19,7 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.SharedReadOnlyBuffer;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.model.Nf4Loader;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.state.StateSource;
 import org.steelworks.gpu.tensor.FlatVectors;
@@ -56,6 +58,10 @@ final class ReferenceWeights implements AutoCloseable {
             return;
         }
         StateSource source = decoder.table().spec().hasLora() ? runSource.frozenBaseSource() : runSource;
+        if (decoder.table().spec().hasNf4Base()) {
+            deviceWeights = quantize(source);
+            return;
+        }
         DeviceVectors.Reader reader = reader(source);
         if (library.memory().placement() == Placement.CUDA) {
             deviceWeights = DeviceVectors.upload(library, table, matrixType, reader);
@@ -63,17 +69,8 @@ final class ReferenceWeights implements AutoCloseable {
         }
         String weightsId = source.initialWeightsId();
         for (FlatVector vector : table.vectors()) {
-            int vectorIndex = vector.ordinal();
             DType type = FlatVectors.type(vector, matrixType);
-            long bytes = vector.length() * type.bytes();
-            SharedReadOnlyBuffer.Filler filler = into -> reader.read(vector, into);
-            buffers.add(
-                    weightsId.isEmpty()
-                            ? SharedReadOnlyBuffer.allocatePrivate(bytes, filler)
-                            : memory.sharedReadOnly(
-                                    weightsId + "-" + type.name().toLowerCase(Locale.ROOT) + "-" + vectorIndex,
-                                    bytes,
-                                    filler));
+            share(weightsId, type.name(), vector, vector.length() * type.bytes(), into -> reader.read(vector, into));
         }
         DeviceVectors loaded = decoder.bindWithoutLoading(FlatVectors.filled(
                 table,
@@ -81,6 +78,39 @@ final class ReferenceWeights implements AutoCloseable {
                 buffers.stream().map(SharedReadOnlyBuffer::bytes).toList()));
         loaded.load();
         deviceWeights = loaded;
+    }
+
+    private ByteBuffer share(
+            String weightsId, String format, FlatVector vector, long bytes, SharedReadOnlyBuffer.Filler filler)
+            throws IOException {
+        String name = weightsId + "-" + format.toLowerCase(Locale.ROOT) + "-" + vector.ordinal();
+        SharedReadOnlyBuffer buffer = weightsId.isEmpty()
+                ? SharedReadOnlyBuffer.allocatePrivate(bytes, filler)
+                : memory.sharedReadOnly(name, bytes, filler);
+        buffers.add(buffer);
+        return buffer.bytes().duplicate().clear().order(ByteOrder.LITTLE_ENDIAN);
+    }
+
+    private DeviceVectors quantize(StateSource source) throws IOException {
+        List<Bucket> buckets = BucketPlan.of(table).buckets();
+        ByteBuffer scratch = AlignedBuffers.allocate(
+                DType.F32, buckets.stream().mapToLong(Bucket::length).max().orElseThrow());
+        String weightsId = source.initialWeightsId();
+        return Nf4Loader.load(
+                library,
+                table,
+                matrixType,
+                (vector, sink) -> {
+                    for (Bucket bucket : buckets) {
+                        if (bucket.vector() == vector.ordinal()) {
+                            ByteBuffer values = scratch.slice(0, bucket.length() * Float.BYTES);
+                            source.read(
+                                    Base.initial(), bucket, values.duplicate().order(scratch.order()), null, null);
+                            sink.accept(values);
+                        }
+                    }
+                },
+                (vector, bytes, filler) -> share(weightsId, "nf4-" + matrixType.name(), vector, bytes, filler));
     }
 
     private DeviceVectors.Reader reader(StateSource source) {

@@ -36,7 +36,7 @@ final class Unsupported {
             throw keys.invalid(
                     "quantization_config",
                     "set",
-                    "the supported weights are float32, bfloat16 and float16; use the model without quantization");
+                    "the supported weights are float32, bfloat16 and float16; use the model without quantization. For QLoRA, name that model and set lora.base: nf4, or give steel finetune --qlora");
         }
         if (keys.isNull("is_causal") || !keys.bool("is_causal", true)) {
             throw keys.invalid("is_causal", "bidirectional attention is not supported, only causal models are");

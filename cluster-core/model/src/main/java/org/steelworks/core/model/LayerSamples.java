@@ -72,6 +72,6 @@ public final class LayerSamples {
         LoraSpec lora = model.lora();
         List<String> targets = new ArrayList<>(lora.targets());
         targets.add(Block.mixer(model, 0).output().name());
-        return model.withLora(new LoraSpec(lora.rank(), lora.alpha(), targets));
+        return model.withLora(lora.withTargets(targets));
     }
 }

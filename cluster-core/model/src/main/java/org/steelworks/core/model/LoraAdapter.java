@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.FloatBuffer;
 import java.util.Arrays;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.steelworks.core.spec.LoraSpec;
@@ -49,6 +50,20 @@ public record LoraAdapter(int rank, float scale, SortedMap<String, LowRank> modu
         source.read(parameter, 0, bytes);
         bytes.clear().asFloatBuffer().get(values);
         return values;
+    }
+
+    /** Reads a range of A or B, like a {@link ParameterReader}. */
+    public void read(Parameter parameter, long startIndex, ByteBuffer out) {
+        String name = parameter.name();
+        LowRank module = modules.get(name.substring(0, name.length() - A_SUFFIX.length()));
+        out.asFloatBuffer()
+                .put(name.endsWith(A_SUFFIX) ? module.a : module.b, (int) startIndex, out.remaining() / Float.BYTES);
+        out.position(out.limit());
+    }
+
+    /** Returns a configuration whose table has this adapter's parameters. */
+    public LoraSpec spec() {
+        return new LoraSpec(rank, (double) scale * rank, List.copyOf(modules.keySet()));
     }
 
     /** Returns the adapter's parameter count. */

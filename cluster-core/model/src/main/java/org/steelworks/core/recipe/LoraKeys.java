@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.Keyed;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 
@@ -17,6 +18,7 @@ final class LoraKeys {
     private static final String ALPHA = "lora.alpha";
     private static final String TARGETS = "lora.targets";
     private static final String LAYERS = "lora.layers";
+    private static final String BASE = "lora.base";
     private static final String ALL_LINEAR = "all-linear";
     private static final int MAX_RANK = 1024;
     /** Explaining a wrong target searches the whole model, so only the first few are explained. */
@@ -50,6 +52,12 @@ final class LoraKeys {
                 RecipeKey.DefaultValue.builtIn(0L),
                 RecipeKeys.TRAINING,
                 "Only the last this many decoder layers get the adapter, which shortens the backward pass; 0: all.");
+        RecipeKeys.key(
+                BASE,
+                new ScalarTypes.Choice(Keyed.keys(LoraSpec.BaseFormat.class)),
+                RecipeKey.DefaultValue.builtIn(LoraSpec.BaseFormat.UNQUANTIZED.key()),
+                RecipeKeys.TRAINING,
+                "How the frozen matrices are stored. nf4 takes 4.5 bits for each weight, as in QLoRA.");
     }
 
     /**
@@ -60,6 +68,14 @@ final class LoraKeys {
     static ModelSpec apply(RecipeValues values, ModelSpec model, boolean hasWeights) {
         ModelSpec base = model.base();
         int rank = values.getInt(RANK);
+        LoraSpec.BaseFormat format = values.choice(BASE, LoraSpec.BaseFormat.class);
+        if (rank == 0 && format == LoraSpec.BaseFormat.NF4) {
+            values.addContradiction(
+                    BASE,
+                    "only frozen weights can be stored in 4 bits, and without lora.rank the run would train all weights",
+                    "Set lora.rank, such as 16, or remove lora.base");
+            return base;
+        }
         if (rank == 0) {
             Stream.of(ALPHA, TARGETS, LAYERS)
                     .filter(key -> values.rawValue(RANK) == null && values.rawValue(key) != null)
@@ -87,7 +103,7 @@ final class LoraKeys {
                 .filter(target -> modules.stream().noneMatch(module -> LoraSpec.matches(target, module)))
                 .limit(MAX_EXPLAINED_TARGETS)
                 .forEach(target -> reportInvalidTarget(values, base, target, allLinear.targets()));
-        return base.withLora(inLastLayers(values, base, new LoraSpec(rank, allLinear.alpha(), targets)));
+        return base.withLora(inLastLayers(values, base, new LoraSpec(rank, allLinear.alpha(), targets, format)));
     }
 
     /** Applies {@code lora.layers} by giving each remaining target its full name. */
@@ -110,7 +126,7 @@ final class LoraKeys {
                     "Raise it, or set 0 for all layers");
             return lora;
         }
-        return new LoraSpec(lora.rank(), lora.alpha(), targets);
+        return lora.withTargets(targets);
     }
 
     private static void reportInvalidTarget(

@@ -1,6 +1,7 @@
 package org.steelworks.core.spec;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 
 /**
@@ -9,11 +10,48 @@ import java.util.stream.IntStream;
  *
  * @param targets the target modules. Each matches the linear layers whose full name equals it or has it as a
  *     dot-separated suffix
+ * @param base how the frozen matrices are stored
  */
-public record LoraSpec(int rank, double alpha, List<String> targets) {
+public record LoraSpec(int rank, double alpha, List<String> targets, BaseFormat base) {
+    /** The values of {@code lora.base}. */
+    public enum BaseFormat implements Keyed {
+        UNQUANTIZED,
+        /** Four bits for each weight of the layers' linear modules, as in QLoRA. */
+        NF4;
+
+        /**
+         * Parses the format that a file records.
+         *
+         * @param key null if it records none
+         * @throws IllegalArgumentException if this version does not know the format
+         */
+        public static BaseFormat parse(String key) {
+            return key == null
+                    ? UNQUANTIZED
+                    : Keyed.find(BaseFormat.class, key)
+                            .orElseThrow(
+                                    () -> new IllegalArgumentException(
+                                            "the adapter's base has a format that this version does not know: use a newer version"));
+        }
+    }
+
     public LoraSpec {
         ModelSpec.requirePositive("lora.rank", rank);
         targets = targets.stream().distinct().sorted().toList();
+        base = Objects.requireNonNullElse(base, BaseFormat.UNQUANTIZED);
+    }
+
+    /** Creates a configuration whose base is not quantized. */
+    public LoraSpec(int rank, double alpha, List<String> targets) {
+        this(rank, alpha, targets, BaseFormat.UNQUANTIZED);
+    }
+
+    public LoraSpec withTargets(List<String> others) {
+        return new LoraSpec(rank, alpha, others, base);
+    }
+
+    public LoraSpec withBase(BaseFormat format) {
+        return new LoraSpec(rank, alpha, targets, format);
     }
 
     /** Creates a configuration that targets all supported linear layers. */
@@ -67,11 +105,8 @@ public record LoraSpec(int rank, double alpha, List<String> targets) {
      * Returns a spec that targets the same projections in every decoder layer, so that it fits a model of any depth.
      */
     public LoraSpec inEveryLayer() {
-        return new LoraSpec(
-                rank,
-                alpha,
-                targets.stream()
-                        .map(target -> target.substring(target.lastIndexOf('.') + 1))
-                        .toList());
+        return withTargets(targets.stream()
+                .map(target -> target.substring(target.lastIndexOf('.') + 1))
+                .toList());
     }
 }

@@ -123,6 +123,11 @@ public record ModelSpec(
         return lora != null;
     }
 
+    /** Whether the model has an adapter, and stores its frozen matrices in 4 bits. */
+    public boolean hasNf4Base() {
+        return hasLora() && lora.base() == LoraSpec.BaseFormat.NF4;
+    }
+
     /** Returns a copy with this LoRA adapter, or without an adapter if it is null. */
     public ModelSpec withLora(LoraSpec adapter) {
         return toBuilder().lora(adapter).build();

@@ -116,6 +116,9 @@ public final class SpecDigest {
             ObjectNode lora = out.putObject("lora").put("rank", m.lora().rank());
             lora.put("alpha", exactDecimal(m.lora().alpha()));
             m.lora().targets().forEach(lora.putArray("targets")::add);
+            if (m.hasNf4Base()) {
+                lora.put("base", m.lora().base().key());
+            }
         }
         if (source.init() != null) {
             out.put("init", contentDigest("model.init", source.init(), digestByPath));

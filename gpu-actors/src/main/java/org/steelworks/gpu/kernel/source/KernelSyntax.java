@@ -22,6 +22,7 @@ import java.util.regex.Pattern;
  */
 final class KernelSyntax {
     private static final Map<String, String> SPELLINGS = Map.ofEntries(
+            Map.entry("torch.int16", "2"),
             Map.entry("torch.int32", "3"),
             Map.entry("torch.int64", "4"),
             Map.entry("torch.float32", "6"),

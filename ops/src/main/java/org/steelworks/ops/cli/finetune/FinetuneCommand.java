@@ -104,6 +104,12 @@ public final class FinetuneCommand implements Callable<Integer> {
     @Option(names = "--lora", description = "Train a LoRA adapter (default: chosen from the model and the data).")
     private boolean lora;
 
+    @Option(
+            names = "--qlora",
+            description =
+                    "Train a LoRA adapter on frozen weights in 4 bits (default: if nothing else fits into memory).")
+    private boolean qlora;
+
     @Option(names = "--full", description = "Train all parameters.")
     private boolean full;
 
@@ -246,7 +252,13 @@ public final class FinetuneCommand implements Callable<Integer> {
             throw new IllegalArgumentException(
                     "--teacher and --reward exclude each other: distil first, and then fine-tune the result with --reward");
         }
+        if (qlora && full) {
+            throw new IllegalArgumentException("--qlora and --full exclude each other: give one of them");
+        }
         FinetuneRule.Method method = lora ? FinetuneRule.Method.LORA : FinetuneRule.Method.AUTO;
+        if (qlora || overrides.contains("lora.base=nf4")) {
+            method = FinetuneRule.Method.QLORA;
+        }
         List<String> settings = new ArrayList<>(overrides);
         if (thinking.mode() != Thinking.AUTO) {
             if (overrides.stream().anyMatch(set -> set.startsWith(Request.THINKING_OVERRIDE_PREFIX))) {

@@ -177,17 +177,22 @@ public final class Finetune {
             }
         }
         List<ExampleSplit.Question> questions = new HeldOutQuestions(folder, run).read();
-        HeldOutAnswers after = before.generateAfterTraining(folder.model(), run, questions);
+        Path model =
+                HeldOutQuestions.keepsFourBits(run, LocalDevices.forInference(run)) ? checkpoint(best) : folder.model();
+        HeldOutAnswers after = before.generateAfterTraining(model, run, questions);
         FinetuneReport report = new FinetuneReport(
                 run, best, BeforeAndAfter.of(best, run, questions, before, after, teacher), request.teacher());
         OutputFolder.publish(folder.summary(), report.json().toPrettyString() + "\n");
         return report;
     }
 
+    private Path checkpoint(BestStep best) throws IOException {
+        return best.step() == best.lastStep() ? folder.run() : console.localStep(best.name(folder.run()));
+    }
+
     private void export(RunSpec.Training run, BestStep best) throws IOException {
-        Path checkpoint = best.step() == best.lastStep() ? folder.run() : console.localStep(best.name(folder.run()));
         DType dtype = new OutputSize(run).exportsBf16() ? DType.BF16 : DType.F32;
-        new ModelExporter(checkpoint, null, null, console.exportProgress())
+        new ModelExporter(checkpoint(best), null, null, console.exportProgress())
                 .toFolder(String.valueOf(folder.dir().getFileName()), dtype, false, List.of(), folder.model());
     }
 

@@ -64,7 +64,9 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
     public enum Method {
         AUTO,
         LORA,
-        FULL
+        FULL,
+        /** LoRA on a base in 4 bits. */
+        QLORA
     }
 
     /**
@@ -158,6 +160,7 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
      *
      * @param rows sequences per step
      * @param upperLayersOnly whether the adapter leaves out the lower half of the layers
+     * @param nf4 whether the adapter's base is stored in 4 bits
      */
     record StepConfig(
             boolean lora,
@@ -166,19 +169,24 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
             int microBatch,
             boolean packed,
             boolean activationCheckpointing,
-            boolean upperLayersOnly) {
+            boolean upperLayersOnly,
+            boolean nf4) {
         StepConfig(
                 boolean lora, int length, int rows, int microBatch, boolean packed, boolean activationCheckpointing) {
-            this(lora, length, rows, microBatch, packed, activationCheckpointing, false);
+            this(lora, length, rows, microBatch, packed, activationCheckpointing, false, false);
         }
 
         StepConfig inUpperLayers() {
-            return new StepConfig(lora, length, rows, microBatch, packed, activationCheckpointing, true);
+            return new StepConfig(lora, length, rows, microBatch, packed, activationCheckpointing, true, nf4);
+        }
+
+        StepConfig withBaseOf(Method trained) {
+            return new StepConfig(lora, length, rows, microBatch, packed, activationCheckpointing, upperLayersOnly, trained == Method.QLORA);
         }
 
         StepConfig withBatch(int newRows, int newMicroBatch) {
             return new StepConfig(
-                    lora, length, newRows, newMicroBatch, packed, activationCheckpointing, upperLayersOnly);
+                    lora, length, newRows, newMicroBatch, packed, activationCheckpointing, upperLayersOnly, nf4);
         }
 
         /** Returns this shape with the batch of a recipe, which includes the user's overrides. */
@@ -190,7 +198,7 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
                     run.train().microBatch(),
                     packed,
                     activationCheckpointing,
-                    upperLayersOnly);
+                    upperLayersOnly, nf4);
         }
     }
 
@@ -221,7 +229,13 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
      */
     record Choice(StepConfig shape, long steps, double learningRate, List<String> reasons, List<String> timeWarnings) {}
 
-    private record MethodChoice(boolean lora, String reason) {}
+    /** @param method never {@link Method#AUTO} */
+    private record MethodChoice(Method method, String reason) {
+        String name() {
+            String lora = "LoRA of rank " + FinetuneDefaults.RANK;
+            return method == Method.FULL ? "full training" : method == Method.LORA ? lora : "Q" + lora + ", on weights in 4 bits";
+        }
+    }
 
     /**
      * Chooses the hyperparameters.
@@ -238,21 +252,21 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
         MethodChoice methodChoice = method(machine);
         StepConfig shape = fitShape(
                 machine,
-                methodChoice.lora(),
+                methodChoice.method(),
                 Math.min(batchSize, batchSize(FinetuneDefaults.MIN_STEPS * FinetuneDefaults.MIN_BATCH)));
         double totalExamples = Math.min(
                 maxEpochs() * (double) data.examples(), seconds / machine.stepSeconds(shape) * examples(shape));
         if (method == Method.AUTO
-                && methodChoice.lora()
+                && methodChoice.method() != Method.FULL
                 && totalExamples * (meanLength() - data.sharedPrefix()) > MAX_LORA_TOKENS
-                && fits(machine, minMemoryShape(false))) {
-            methodChoice = new MethodChoice(false, "there is more data and time than an adapter can use");
+                && fits(machine, minMemoryShape(Method.FULL))) {
+            methodChoice = new MethodChoice(Method.FULL, "there is more data and time than an adapter can use");
         }
-        shape = fitShape(machine, methodChoice.lora(), batchSize(totalExamples));
+        shape = fitShape(machine, methodChoice.method(), batchSize(totalExamples));
         if (shape.lora() && gainsFromCheaperSteps(totalExamples)) {
             // Cheaper steps may allow a larger batch.
             double moreExamples = seconds / machine.stepSeconds(shape.inUpperLayers()) * examples(shape);
-            shape = fitShape(machine, true, batchSize(Math.min(maxEpochs() * (double) data.examples(), moreExamples)))
+            shape = fitShape(machine, methodChoice.method(), batchSize(Math.min(maxEpochs() * (double) data.examples(), moreExamples)))
                     .inUpperLayers();
         }
         double secondsPerStep = machine.stepSeconds(shape);
@@ -329,24 +343,26 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
 
     private MethodChoice method(Machine machine) {
         if (method != Method.AUTO) {
-            return new MethodChoice(method == Method.LORA, "you asked for it");
+            return new MethodChoice(method, "you asked for it");
         }
         if (!model.dense()) {
-            return new MethodChoice(false, "LoRA does not support this model's mixture layers");
+            return new MethodChoice(Method.FULL, "LoRA does not support this model's mixture layers");
         }
         if (model.isTiny()) {
-            return new MethodChoice(false, "the model is too small to gain from LoRA");
+            return new MethodChoice(Method.FULL, "the model is too small to gain from LoRA");
         }
-        if (!fits(machine, minMemoryShape(false))) {
-            return new MethodChoice(true, "full training does not fit into memory");
+        if (!fits(machine, minMemoryShape(Method.FULL))) {
+            return fits(machine, minMemoryShape(Method.LORA))
+                    ? new MethodChoice(Method.LORA, "full training does not fit into memory")
+                    : new MethodChoice(Method.QLORA, "neither full training nor LoRA fits into memory");
         }
         if (model.hasUntrainedTokens()) {
-            return new MethodChoice(false, "an adapter cannot train the rows of the model's added tokens");
+            return new MethodChoice(Method.FULL, "an adapter cannot train the rows of the model's added tokens");
         }
         if (!model.trainedOnChatTokens() && data.kind() != RunKind.PRETRAIN) {
-            return new MethodChoice(false, "the model's embeddings must learn the turn markers of the chat format");
+            return new MethodChoice(Method.FULL, "the model's embeddings must learn the turn markers of the chat format");
         }
-        return new MethodChoice(true, "it is faster than full training and learns as much from this amount of data");
+        return new MethodChoice(Method.LORA, "it is faster than full training and learns as much from this amount of data");
     }
 
     /** Returns the sequence length that covers all examples except long outliers, which would slow down every step. */
@@ -433,11 +449,12 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
                 activationCheckpointing);
     }
 
-    private StepConfig minMemoryShape(boolean lora) {
-        return shape(lora, 1, 1, true);
+    private StepConfig minMemoryShape(Method trained) {
+        return shape(trained != Method.FULL, 1, 1, true).withBaseOf(trained);
     }
 
-    private StepConfig fitShape(Machine machine, boolean lora, int batchSize) {
+    private StepConfig fitShape(Machine machine, Method trained, int batchSize) {
+        boolean lora = trained != Method.FULL;
         StepConfig singleRow = shape(lora, batchSize, 1, false);
         Stream<StepConfig> preferredShapes = machine.gpus() == 0
                 ? Stream.of(shape(lora, batchSize, MICRO_BATCH_TOKENS, false), singleRow)
@@ -458,11 +475,12 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
         if (hasLongPrefix()) {
             preferredShapes = longPrefixShapes(lora, batchSize, machine.gpus());
         }
-        return Stream.concat(preferredShapes, Stream.of(shape(lora, batchSize, 1, true), minMemoryShape(lora)))
+        return Stream.concat(preferredShapes, Stream.of(shape(lora, batchSize, 1, true), minMemoryShape(trained)))
+                .map(shape -> shape.withBaseOf(trained))
                 .map(machine::withUserBatch)
                 .filter(shape -> fits(machine, shape))
                 .findFirst()
-                .orElseThrow(() -> outOfMemoryError(machine, lora, false));
+                .orElseThrow(() -> outOfMemoryError(machine, trained, false));
     }
 
     private boolean hasLongPrefix() {
@@ -504,19 +522,29 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
      * placeholder data.
      */
     void requireMemory(Machine machine) {
-        boolean lora = method(machine).lora();
-        if (!fits(machine, minMemoryShape(lora))) {
-            throw outOfMemoryError(machine, lora, true);
+        Method trained = method(machine).method();
+        if (!fits(machine, minMemoryShape(trained))) {
+            throw outOfMemoryError(machine, trained, true);
         }
     }
 
-    private IllegalArgumentException outOfMemoryError(Machine machine, boolean lora, boolean anyLength) {
-        MemoryShortage shortage = machine.shortage(minMemoryShape(lora)).orElseThrow();
+    /** Whether the run will store the model in 4 bits. */
+    boolean quantizes(Machine machine) {
+        return method(machine).method() == Method.QLORA;
+    }
+
+    private IllegalArgumentException outOfMemoryError(Machine machine, Method trained, boolean anyLength) {
+        MemoryShortage shortage = machine.shortage(minMemoryShape(trained)).orElseThrow();
+        String leanerMethod = Stream.of(Method.LORA, Method.QLORA)
+                .filter(other -> model.dense() && fits(machine, minMemoryShape(other)))
+                .map(other -> "--" + other.name().toLowerCase(Locale.ROOT) + " or ")
+                .findFirst()
+                .orElse("");
         return new IllegalArgumentException(format(
                 "%s of this model needs %s: use %sa smaller model%s%s",
-                lora ? "LoRA training" : "full training",
+                trained == Method.FULL ? "full training" : trained == Method.LORA ? "LoRA training" : "QLoRA training",
                 (anyLength ? "at least " : "") + shortage.sizes(),
-                !lora && model.dense() && fits(machine, minMemoryShape(true)) ? "--lora or " : "",
+                leanerMethod,
                 anyLength ? "" : " or shorter examples",
                 shortage.otherRemedies()));
     }
@@ -557,7 +585,7 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
             MethodChoice methodChoice, StepConfig shape, long steps, boolean endsEarly, double secondsPerStep) {
         double epochs = steps * examples(shape) / data.examples();
         List<String> lines = new ArrayList<>();
-        lines.add("Method: " + (methodChoice.lora() ? "LoRA of rank " + FinetuneDefaults.RANK : "full training")
+        lines.add("Method: " + methodChoice.name()
                 + ", because " + methodChoice.reason());
         if (shape.upperLayersOnly()) {
             lines.add("Layers: only the upper half is adapted, so that more examples fit into the time");

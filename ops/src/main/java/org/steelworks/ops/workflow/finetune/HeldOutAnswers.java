@@ -89,7 +89,7 @@ record HeldOutAnswers(
             throws IOException, InterruptedException {
         RunKind kind = run.kind();
         List<String> classes = TuningExamples.classes(run);
-        try (LanguageModel model = load(path, run, device)) {
+        try (LanguageModel model = load(path, run, device, true)) {
             if (!classes.isEmpty() || kind.hasPairs()) {
                 // Both models must be scored on the same tokens.
                 model.useTemplate(TuningExamples.request(run).template());
@@ -156,7 +156,7 @@ record HeldOutAnswers(
     /** Generates the fine-tuned model's answers to the same questions. */
     HeldOutAnswers generateAfterTraining(Path path, RunSpec.Training run, List<ExampleSplit.Question> questions)
             throws IOException, InterruptedException {
-        try (LanguageModel model = load(path, run, LocalDevices.forInference(run))) {
+        try (LanguageModel model = load(path, run, LocalDevices.forInference(run), false)) {
             return repeat(model, run, questions);
         }
     }
@@ -209,9 +209,11 @@ record HeldOutAnswers(
                 .orElse(0);
     }
 
-    private static LanguageModel load(Path path, RunSpec.Training run, ModelDevice device) throws IOException {
+    private static LanguageModel load(Path path, RunSpec.Training run, ModelDevice device, boolean isStart)
+            throws IOException {
         Thinking thinking = run.kind().isFineTuning() ? run.examples().thinking() : Thinking.AUTO;
-        return LanguageModel.load(new ModelChoice(path, null, null, thinking), device);
+        boolean nf4 = isStart && HeldOutQuestions.keepsFourBits(run, device);
+        return LanguageModel.load(new ModelChoice(path, null, null, thinking, nf4), device);
     }
 
     private static boolean fitsContext(LanguageModel model, RunSpec.Training run, ExampleSplit.Question question)

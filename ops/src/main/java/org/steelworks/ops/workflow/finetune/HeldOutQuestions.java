@@ -67,6 +67,12 @@ record HeldOutQuestions(OutputFolder folder, RunSpec.Training run) {
         return Optional.of(answers);
     }
 
+    /** Whether the models before and after the run answer in 4 bits, because they may not fit otherwise. */
+    static boolean keepsFourBits(RunSpec.Training run, ModelDevice device) {
+        ModelSpec model = run.model().spec();
+        return model.hasNf4Base() && (device.isGpu() || !fitsCpu(model));
+    }
+
     /** Whether this machine's CPU can try a model beside other work. */
     static boolean fitsCpu(ModelSpec model) {
         return Float.BYTES * TeacherRule.parameters(model)

@@ -368,10 +368,13 @@ final class Planner {
                         ExampleLengths.ofUsable(
                                         measuringRecipe(ExampleSplit.HELD_OUT).training())
                                 .sortedLengths()));
-        SamplingPlanner sampling = new SamplingPlanner(reader, trials);
+        if (!recipe.training().traits().hasRollouts()) {
+            return rule;
+        }
+        SamplingPlanner sampling = new SamplingPlanner(reader, trials, rule.quantizes(costsOfShortAnswers()));
         if (kind.readsPromptsOnly()) {
             apply(sampling.forRewards(draft, rule.maxLength(), lengths));
-        } else if (recipe.training().traits().hasRollouts()) {
+        } else {
             int contextLength = rule.model().contextLength();
             SamplingPlanner.Choice choice = sampling.forStudent(draft, contextLength, barePrompts);
             apply(choice);
@@ -506,9 +509,14 @@ final class Planner {
             return;
         }
         RecipeDraft savedDraft = draft;
-        draft = kind.readsPromptsOnly() ? draft.with("grpo.new_tokens", 1) : draft;
-        rule(run, true, new FinetuneRule.Data(kind, 1, 1, List.of(1), 1)).requireMemory(costs());
+        FinetuneRule smallest = rule(run, true, new FinetuneRule.Data(kind, 1, 1, List.of(1), 1));
+        smallest.requireMemory(costsOfShortAnswers());
         draft = savedDraft;
+    }
+
+    /** Returns the costs before the length of GRPO's answers is chosen. */
+    private StepCosts costsOfShortAnswers() {
+        return kind.readsPromptsOnly() ? costs().with("grpo.new_tokens", 1) : costs();
     }
 
     private FinetuneRule rule(RunSpec.Training run, boolean trainedOnChatTokens, FinetuneRule.Data data) {

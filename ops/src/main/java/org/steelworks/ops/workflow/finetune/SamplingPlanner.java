@@ -7,8 +7,12 @@ import java.util.Locale;
 import java.util.stream.Stream;
 import org.steelworks.core.spec.RunSpec;
 
-/** Chooses how a run samples its own answers, from the answers that the models give before it. */
-record SamplingPlanner(DraftReader reader, ModelTrials trials) {
+/**
+ * Chooses how a run samples its own answers, from the answers that the models give before it.
+ *
+ * @param nf4 whether the run will store the model in 4 bits
+ */
+record SamplingPlanner(DraftReader reader, ModelTrials trials, boolean nf4) {
     /** The length of completions if the starting model is too large to try on this machine. */
     private static final int ASSUMED_NEW_TOKENS = 256;
 
@@ -25,8 +29,7 @@ record SamplingPlanner(DraftReader reader, ModelTrials trials) {
      * may be bare numbers, so their length is no guide.
      */
     Choice forRewards(RecipeDraft draft, int promptTokens, ExampleLengths prompts) throws IOException {
-        RunSpec.Training run = reader.read(draft.with("grpo.prompt_tokens", 1).with("grpo.new_tokens", 1))
-                .training();
+        RunSpec.Training run = trialRun(draft.with("grpo.prompt_tokens", 1).with("grpo.new_tokens", 1));
         int availableTokens = Math.max(1, run.model().spec().maxPositions() - promptTokens);
         if (!trials.canTry(run)) {
             int assumed = Math.min(availableTokens, ASSUMED_NEW_TOKENS);
@@ -53,8 +56,7 @@ record SamplingPlanner(DraftReader reader, ModelTrials trials) {
 
     /** Chooses the length of the answers that a student samples, from its first answers and those of its teacher. */
     Choice forStudent(RecipeDraft draft, int contextLength, boolean barePrompts) throws IOException {
-        RunSpec.Training run =
-                reader.read(draft.with("data.sequence_length", 1)).training();
+        RunSpec.Training run = trialRun(draft.with("data.sequence_length", 1));
         int newTokens = ASSUMED_NEW_TOKENS;
         List<String> probeOverrides = List.of();
         if (trials.canTry(run)) {
@@ -67,6 +69,10 @@ record SamplingPlanner(DraftReader reader, ModelTrials trials) {
         log("Sample: answers of up to " + newTokens + " tokens"
                 + (barePrompts ? ", which the teacher judges with the reverse KL" : ""));
         return new Choice(draft.with(STUDENT_TOKENS, newTokens), newTokens, probeOverrides);
+    }
+
+    private RunSpec.Training trialRun(RecipeDraft draft) {
+        return reader.read(nf4 ? StepCosts.withAdapter(draft, true) : draft).training();
     }
 
     private static IntSummaryStatistics lengths(Stream<HeldOutAnswers> models) {

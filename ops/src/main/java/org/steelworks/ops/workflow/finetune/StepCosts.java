@@ -1,5 +1,6 @@
 package org.steelworks.ops.workflow.finetune;
 
+import org.steelworks.core.spec.LoraSpec;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -83,10 +84,7 @@ final class StepCosts implements FinetuneRule.Machine {
             draftForShape = draftForShape.with("data.packing", shape.packed() ? "apart" : "none");
         }
         if (shape.lora()) {
-            draftForShape = draftForShape
-                    .with("lora.rank", FinetuneDefaults.RANK)
-                    .with("lora.alpha", FinetuneDefaults.ALPHA)
-                    .with("lora.targets", "all-linear");
+            draftForShape = withAdapter(draftForShape, shape.nf4());
         }
         if (cpuWorkers > 1) {
             draftForShape = draftForShape.with(
@@ -102,6 +100,13 @@ final class StepCosts implements FinetuneRule.Machine {
                 .with("train.accumulate", microBatches / workers)
                 .with("train.recompute_layers", shape.activationCheckpointing() ? layers : 0)
                 .with("cluster.workers.max", workers);
+    }
+
+    static RecipeDraft withAdapter(RecipeDraft draft, boolean nf4) {
+        RecipeDraft adapted = draft.with("lora.rank", FinetuneDefaults.RANK)
+                .with("lora.alpha", FinetuneDefaults.ALPHA)
+                .with("lora.targets", "all-linear");
+        return nf4 ? adapted.with("lora.base", LoraSpec.BaseFormat.NF4.key()) : adapted;
     }
 
     @Override

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
@@ -16,9 +17,11 @@ import org.steelworks.core.example.RowScorer;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.DeviceSettings;
@@ -26,6 +29,7 @@ import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.MicroBatch;
+import org.steelworks.gpu.model.Nf4Loader;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.TokenObjective;
 import org.steelworks.gpu.selftest.SelfTestCase;
@@ -36,9 +40,17 @@ import org.steelworks.ops.run.files.RunFolder;
 
 /** Computes sequence log-probabilities under DPO's reference model, on a dedicated device thread. */
 public final class ReferenceScorer implements RowScorer, AutoCloseable {
-    /** The compute settings of the run's workers, so that the reference model rounds exactly like the policy. */
+    /**
+     * The compute settings of the run's workers, so that the reference model rounds exactly like the policy.
+     *
+     * @param nf4 whether the reference is the run's quantized base
+     */
     public record Settings(
-            TrainSpec.Device device, TrainSpec.Precision precision, int threads, TrainSpec.Kernels kernels) {
+            TrainSpec.Device device,
+            TrainSpec.Precision precision,
+            int threads,
+            TrainSpec.Kernels kernels,
+            boolean nf4) {
         public static Settings of(RunSpec.Training run) {
             return new Settings(
                     run.train().device(),
@@ -46,7 +58,9 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
                     run.cluster().threadsPerWorker(),
                     run.model().spec().needsGeneralBlock(run.data().sequenceLength())
                             ? TrainSpec.Kernels.STOCK
-                            : run.train().kernels());
+                            : run.train().kernels(),
+                    run.model().spec().hasNf4Base()
+                            && run.objective().dpo().reference().isEmpty());
         }
 
         /** A run that has lost its encoded examples scores them again with the kernels of its oldest checkpoint. Blocks on disk I/O. */
@@ -82,12 +96,11 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
                     () -> new SteelDecoder(library, ParameterTable.of(model.spec()), settings.precision()));
             this.weights = device.call("load the reference", () -> {
                 try {
-                    FlatVectors loaded = model.weights();
-                    loaded.buffers().forEach(buffer -> identity.put(buffer.duplicate()));
+                    DeviceVectors loaded = settings.nf4() ? loadQuantized(model, settings.precision()) : load(model);
                     identity.put(StandardCharsets.UTF_8.encode(
                             model.spec() + " " + settings.precision() + " " + library.set() + " " + Arithmetic.NEWEST
                                     + " " + DeviceFingerprint.items(library, Arithmetic.NEWEST)));
-                    return decoder.bind(loaded);
+                    return loaded;
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }
@@ -96,6 +109,24 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
             device.close();
             throw new UncheckedIOException(e);
         }
+    }
+
+    private DeviceVectors load(ModelFolder model) throws IOException {
+        FlatVectors loaded = model.weights();
+        loaded.buffers().forEach(buffer -> identity.put(buffer.duplicate()));
+        return decoder.bind(loaded);
+    }
+
+    private DeviceVectors loadQuantized(ModelFolder model, TrainSpec.Precision precision) throws IOException {
+        ParameterTable table = decoder.table();
+        identity.put(StandardCharsets.UTF_8.encode(LoraSpec.BaseFormat.NF4.key()
+                + WeightSource.digest(table, model.source()).hex()));
+        return Nf4Loader.load(
+                library,
+                table,
+                precision == TrainSpec.Precision.BF16_MIXED ? DType.BF16 : DType.F32,
+                Nf4Loader.Source.of(table, model.source()::read),
+                Nf4Loader.Storage.PRIVATE);
     }
 
     /** A GPU chooses its kernels by the same tests as the run's workers. */

@@ -1,0 +1,115 @@
+package org.steelworks.gpu.model;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.steelworks.core.model.Nf4Layout;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.core.tensor.Nf4;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.plan.Nf4Plan;
+import org.steelworks.gpu.tensor.DeviceTensor;
+import org.steelworks.gpu.tensor.TensorScope;
+
+/**
+ * One layer's matmul vector in 4 bits, on a device. See {@code kernels/nf4.ts}. Device thread only.
+ *
+ * @param arguments the arguments of the kernel that expands it
+ */
+record Nf4Matrices(KernelLibrary library, List<DeviceTensor> arguments) {
+    private static final int CODES_PER_WORD = 4;
+    private static final int WORDS = 1 << Short.SIZE;
+
+    /**
+     * @param stored the vector in its layout. On a device that shares the host's memory, it must outlive the result
+     * @param levels see {@link #levels}
+     * @param owner owns the created tensors
+     */
+    static Nf4Matrices of(
+            KernelLibrary library, Nf4Layout layout, ByteBuffer stored, DeviceTensor levels, TensorScope owner) {
+        boolean onHost = library.memory().placement().sharesHostMemory();
+        DeviceTensor words;
+        try (DeviceTensor bits = library.memory()
+                .viewBf16Bits(
+                        part(stored, layout.codesOffset(), layout.keptOffset()),
+                        layout.blocks(),
+                        Nf4.BLOCK / CODES_PER_WORD)) {
+            words = library.kernel("nf4_words").call(bits);
+        }
+        if (!onHost) {
+            try (DeviceTensor view = words) {
+                words = library.kernel("copy_like").call(view, library.deviceTemplate());
+            }
+        }
+        owner.own(words);
+        DeviceTensor scales =
+                owner.own(library.toDevice(part(stored, 0, layout.codesOffset()), DType.F32, layout.blocks(), 1));
+        // An empty buffer has no address, and this tensor also tells the kernel the type of its result.
+        DeviceTensor kept = owner.own(
+                layout.keptElements() == 0
+                        ? library.toDevice(part(stored, 0, layout.keptType().bytes()), layout.keptType(), 1)
+                        : library.toDevice(
+                                part(stored, layout.keptOffset(), layout.bytes()),
+                                layout.keptType(),
+                                layout.keptElements()));
+        long chunk = Nf4Plan.chunkElements(onHost ? TrainSpec.Device.CPU : TrainSpec.Device.CUDA);
+        DeviceTensor steps = owner.own(library.memory().integers(steps(layout, chunk)));
+        return new Nf4Matrices(library, List.of(words, scales, kept, levels, steps));
+    }
+
+    private static ByteBuffer part(ByteBuffer stored, long from, long to) {
+        return stored.slice(Math.toIntExact(from), Math.toIntExact(to - from)).order(ByteOrder.LITTLE_ENDIAN);
+    }
+
+    /** Returns the four levels of each 16-bit word of codes, from the most negative word. The caller owns the tensor. */
+    static DeviceTensor levels(KernelLibrary library, ByteBuffer memory) {
+        for (int word = Short.MIN_VALUE; word <= Short.MAX_VALUE; word++) {
+            for (int code = 0; code < CODES_PER_WORD; code++) {
+                memory.putFloat(Nf4.level((word >> (4 * code)) & 0xF));
+            }
+        }
+        return library.toDevice(memory.flip(), DType.F32, WORDS, CODES_PER_WORD);
+    }
+
+    /** Allocates the host memory of {@link #levels}. */
+    static ByteBuffer levelsMemory() {
+        return AlignedBuffers.allocate(DType.F32, WORDS * CODES_PER_WORD);
+    }
+
+    /** Lists the kernel's steps. Neighbouring matrices with whole blocks are expanded together, in chunks. */
+    private static long[] steps(Nf4Layout layout, long chunk) {
+        List<Nf4Layout.Range> joined = new ArrayList<>();
+        for (Nf4Layout.Range range : layout.ranges()) {
+            Nf4Layout.Range last = joined.isEmpty() ? null : joined.get(joined.size() - 1);
+            if (last != null
+                    && last.quantized() == range.quantized()
+                    && (!last.quantized() || last.length() % Nf4.BLOCK == 0)) {
+                joined.set(
+                        joined.size() - 1,
+                        new Nf4Layout.Range(
+                                last.offset(), last.length() + range.length(), last.quantized(), last.stored()));
+            } else {
+                joined.add(range);
+            }
+        }
+        LongStream.Builder steps = LongStream.builder();
+        for (Nf4Layout.Range range : joined) {
+            for (long done = 0; done < range.length(); done += chunk) {
+                steps.add(range.offset() + done)
+                        .add(Math.min(chunk, range.length() - done))
+                        .add(range.quantized() ? 1 : 0)
+                        .add(range.stored() + (range.quantized() ? done / Nf4.BLOCK : done));
+            }
+        }
+        return steps.build().toArray();
+    }
+
+    /** Returns the whole vector in the matmul dtype. The caller owns it. */
+    DeviceTensor expand() {
+        return library.kernel("nf4_expand").call(arguments.toArray(DeviceTensor[]::new));
+    }
+}
