@@ -1,5 +1,6 @@
 package org.steelworks.ops.workflow.finetune;
 
+import org.steelworks.ops.run.plan.GpuStepTimeEstimate;
 import org.steelworks.core.spec.LoraSpec;
 import java.util.HashMap;
 import java.util.List;

@@ -1,4 +1,4 @@
-package org.steelworks.ops.workflow.finetune;
+package org.steelworks.ops.run.plan;
 
 import org.steelworks.core.model.FlopCount;
 import org.steelworks.core.model.LayerSamples;
@@ -14,7 +14,7 @@ import org.steelworks.ops.run.finetune.Workload;
  * Estimates the step time on a cluster's GPUs, which this machine cannot measure. All rates are assumed, for a
  * mid-range card.
  */
-final class GpuStepTimeEstimate {
+public final class GpuStepTimeEstimate {
     private static final double BF16_FLOPS = 50e12;
     private static final double FP32_FLOPS = 8e12;
     private static final double MEMORY_BYTES_PER_SECOND = 600e9;
@@ -39,7 +39,7 @@ final class GpuStepTimeEstimate {
 
     private GpuStepTimeEstimate() {}
 
-    static double stepSeconds(RunSpec.Training run, Workload workload, int workers) {
+    public static double stepSeconds(RunSpec.Training run, Workload workload, int workers) {
         ModelSpec model = run.model().spec();
         ParameterTable table = ParameterTable.of(model);
         TrainSpec train = run.train();
