@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.agrona.BufferUtil;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 import org.steelworks.core.frame.LocationFrame;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.BufferSource;
@@ -177,7 +178,8 @@ final class SharedMemory implements BufferSource, AutoCloseable {
     private void logFallbackOnce(String reason) {
         if (!fallbackLogged) {
             fallbackLogged = true;
-            LOG.info("items are copied instead of shared between the workers of this machine: {}", reason);
+            LOG.atLevel(sharingEnabled && !closed ? Level.WARN : Level.INFO)
+                    .log("items are copied instead of shared between the workers of this machine: {}", reason);
         }
     }
 

@@ -1,7 +1,7 @@
 package org.steelworks.core.aeron;
 
 /** Decides whether to allocate a buffer in shared memory, leaving space for Aeron's log buffers. */
-final class SharedSpaceRule {
+public final class SharedSpaceRule {
     /**
      * Free space must be this multiple of the buffer size. The margin is for the logs of joining workers, and for other
      * processes that allocate concurrently.
@@ -11,6 +11,11 @@ final class SharedSpaceRule {
     private static final long MIB = 1L << 20;
 
     private SharedSpaceRule() {}
+
+    /** The free space with which buffers of this total size are all shared, in any order. */
+    public static long requiredBytes(long totalBytes, long largestBytes) {
+        return totalBytes + (HEADROOM_FACTOR - 1) * largestBytes;
+    }
 
     /** @param reason the explanation for the log */
     record Decision(boolean share, String reason) {}

@@ -6,6 +6,7 @@ import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.model.IdleAdvice;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.run.machine.AuditSettings;
@@ -126,7 +127,8 @@ public record RunAssignment(
                 snapshotDue,
                 spec.checkpoint().everyNs(),
                 parts -> Digest128.combine(List.of(parts)),
-                AuditSettings.of(spec));
+                AuditSettings.of(spec),
+                spec.train().device() == TrainSpec.Device.CUDA ? IdleAdvice.of(spec) : null);
         return new RunAssignment(
                 setup, plan, workers, fence, spec.cluster().otherMachines(), false, false, Purpose.TRAIN);
     }

@@ -192,7 +192,7 @@ public final class SimJob {
                         reference.spec.snapshotDue(),
                         saveEveryNs,
                         SimValues::combineDigests,
-                        devices.settings),
+                        devices.settings, null),
                 request.workers(),
                 request.fence(),
                 ClusterSpec.FingerprintMismatchPolicy.CHAPTER,

@@ -71,7 +71,7 @@ public record PassShape(
     }
 
     /** The bytes of all weights in the compute dtype. */
-    static long computeWeightBytes(ParameterTable table, TrainSpec.Precision precision) {
+    public static long computeWeightBytes(ParameterTable table, TrainSpec.Precision precision) {
         int matmulElementBytes = precision == TrainSpec.Precision.BF16_MIXED ? BF16 : FP32;
         long bytes = 0;
         for (FlatVector vector : table.vectors()) {

@@ -1,11 +1,11 @@
 package org.steelworks.gpu.plan;
 
-import org.steelworks.core.spec.LoraSpec;
-import org.steelworks.core.spec.ModelSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.LoraSpec;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunTraits;
 import org.steelworks.core.spec.TrainSpec;
@@ -44,6 +44,9 @@ public record TrainingFit(
     public Optional<String> shortageMessage(GpuBudget gpu) {
         long teacher = DistillPlan.weightBytes(train);
         String worker = teacher == 0 ? "a worker" : "with a teacher of " + GpuBudget.formatSize(teacher) + ", a worker";
+        if (traits().kind().readsPromptsOnly()) {
+            worker = "with a rollout batch of " + rolloutRows(train) + " answers, " + worker;
+        }
         return bytes() <= gpu.freeBytes()
                 ? Optional.empty()
                 : Optional.of(worker + " needs about " + gpu.shortageMessage(bytes(), remedy(gpu)));
@@ -75,6 +78,10 @@ public record TrainingFit(
                 : 1.0 / traits().sequencesPerSample();
     }
 
+    private long rolloutRows(TrainSpec candidate) {
+        return PassShape.of(table.spec(), candidate, objective, length).rolloutBatchSize();
+    }
+
     private RunTraits traits() {
         return RunTraits.of(objective, train);
     }
@@ -94,7 +101,10 @@ public record TrainingFit(
                     if (train.leafSequences() % microBatch == 0) {
                         TrainSpec candidate = train.withMicroBatching(precision, microBatch, recomputeLayers);
                         if (with(candidate, length).fits(gpu)) {
-                            return "set " + String.join(", ", changes(candidate));
+                            return "set " + String.join(", ", changes(candidate))
+                                    + (rolloutRows(candidate) < rolloutRows(train)
+                                            ? ", for a rollout batch of " + rolloutRows(candidate)
+                                            : "");
                         }
                     }
                 }

@@ -162,6 +162,8 @@ public enum ReasonCode {
             + " reward, {1} on average. Read the completions. If all are wrong, check grpo.reward, the answer format that"
             + " the prompts ask for, and grpo.new_tokens. If all are right, use harder prompts. If they hardly differ,"
             + " raise grpo.temperature"),
+    GPUS_IDLE("the GPUs wait for {0} % of each step, while gradients are summed and weights are updated. In a new run,"
+            + " each of these settings would lower that share: {1}"),
     UNTEMPERED_LOSS("this run keeps the loss of the earlier release that accepted it or its parent: it samples at"
             + " grpo.temperature {0}, but trains the policy at temperature 1. To train the sampled policy, start a new"
             + " run, for example with model.init: RUN@STEP"),

@@ -5,6 +5,7 @@ import java.util.function.Function;
 import java.util.function.LongPredicate;
 import org.steelworks.core.bucket.UpdateUnits;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.model.IdleAdvice;
 
 /**
  * The recipe settings that the coordinator needs.
@@ -21,6 +22,7 @@ import org.steelworks.core.digest.Digest128;
  * @param snapshotDue whether to save the state after a given step
  * @param saveEveryNs the time between timed checkpoints, or 0 to disable them
  * @param digestFold combines bucket digests in bucket order
+ * @param idleAdvice null for a run on CPUs
  */
 public record RunPlanSettings(
         int leaves,
@@ -35,7 +37,8 @@ public record RunPlanSettings(
         LongPredicate snapshotDue,
         long saveEveryNs,
         Function<Digest128[], Digest128> digestFold,
-        AuditSettings audit) {
+        AuditSettings audit,
+        IdleAdvice idleAdvice) {
     /**
      * The steps between weight digests. It is the same for all runs, so that a ledger does not depend on what wrote it.
      */
@@ -60,6 +63,7 @@ public record RunPlanSettings(
                 snapshotDue,
                 saveEveryNs,
                 digestFold,
-                AuditSettings.OFF);
+                AuditSettings.OFF,
+                idleAdvice);
     }
 }

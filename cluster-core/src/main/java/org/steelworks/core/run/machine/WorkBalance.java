@@ -44,6 +44,7 @@ public final class WorkBalance {
     private final StragglerRule<String> slowLinks = links.verdicts();
     private final Map<WorkerId, WorkerMemory> memory = new HashMap<>();
     private final Map<Member, StepNotice.Computed> reports = new HashMap<>();
+    private final IdleWatch idleWatch;
     private final RestSchedule rests = new RestSchedule();
 
     /** The machines whose rest begins when the first of their workers is released. */
@@ -67,6 +68,7 @@ public final class WorkBalance {
     WorkBalance(RunPlanSettings settings, Generations generations, Notices notices, Predicate<Member> isLocal) {
         this.isLocal = isLocal;
         this.settings = settings;
+        this.idleWatch = new IdleWatch(settings.idleAdvice());
         this.generations = generations;
         this.notices = notices;
     }
@@ -208,9 +210,20 @@ public final class WorkBalance {
                 .mapToObj(i -> WorkerTime.of(
                         workers.get(i), ranges.get(i).size(), all.get(i), slowestNs, isSlow(workers.get(i))))
                 .toList();
+        reportIdleGpus(workers, computed.step());
         links.onReports(generations.members(), all, Math.max(0, stepNs - slowestNs))
                 .forEach(machine -> reportLink(machine, computed.step()));
         return avoidSlowLinks(generations.members(), ranges).or(() -> rebalance(generations.members(), ranges));
+    }
+
+    private void reportIdleGpus(List<WorkerId> workers, long step) {
+        long onMachine = Collections.max(workers.stream()
+                .collect(Collectors.groupingBy(WorkerId::node, Collectors.counting()))
+                .values());
+        Reason warning = idleWatch.onTimes(times, (int) onMachine);
+        if (!warning.isEmpty()) {
+            notices.emit(Type.WARNING, step, warning);
+        }
     }
 
     /** Other ranges would not shorten the exchange, so the only remedy for a slow link is to continue without its machine. */

@@ -1,5 +1,6 @@
 package org.steelworks.core.run.machine;
 
+import org.steelworks.core.model.IdleAdvice;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import org.steelworks.core.bucket.UpdateUnits;
@@ -7,6 +8,7 @@ import org.steelworks.core.digest.Digest128;
 
 /** Builds {@link RunPlanSettings}. By default, two workers train one bucket for 100 steps, without audits. */
 final class PlanSettingsBuilder {
+    private IdleAdvice idleAdvice;
     private int leaves = CoordinatorFixture.LEAVES;
     private int[] bucketElements = {10};
     private UpdateUnits units = UpdateUnits.single(1);
@@ -95,6 +97,11 @@ final class PlanSettingsBuilder {
                 snapshotDue,
                 saveEveryNs,
                 digestFold,
-                audits);
+                audits, idleAdvice);
+    }
+
+    public PlanSettingsBuilder idleAdvice(IdleAdvice advice) {
+        this.idleAdvice = advice;
+        return this;
     }
 }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.train;
 
+import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -13,8 +14,10 @@ import org.steelworks.core.recipe.Origin;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RunInputCopies;
+import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.plan.GpuBudget;
+import org.steelworks.gpu.plan.MemoryPlan;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.GpuSetup;
 import org.steelworks.ops.cli.console.CommandFailure;
@@ -42,6 +45,9 @@ import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.files.RunThreads;
 import org.steelworks.ops.run.history.RunInputs;
 import org.steelworks.ops.run.history.RunOrigin;
+import org.steelworks.ops.run.plan.MachineMemory;
+import org.steelworks.ops.run.plan.SharedMemoryFolder;
+import org.steelworks.ops.run.plan.WorkerNeeds;
 import org.steelworks.ops.run.trust.ModelTrust;
 import org.steelworks.ops.run.trust.TrustText;
 import org.steelworks.ops.workflow.train.TimedTraining;
@@ -161,6 +167,10 @@ public final class LocalTraining {
                         command.commandLine().getErr());
             }
         }
+        warnOfSharedMemory(
+                recipe.training(),
+                Math.min(slots, recipe.training().train().leaves()),
+                command.commandLine().getErr());
         if (containsRun(folder)) {
             RepeatedSteps.of(
                             folder,
@@ -331,5 +341,15 @@ public final class LocalTraining {
         }
         throw new CommandFailure(
                 CommandFailure.FAILED, "the run failed at step " + finalStatus.step() + ": " + finalStatus.reason());
+    }
+
+    private static void warnOfSharedMemory(RunSpec.Training run, int workers, PrintWriter err) {
+        if (workers > 1) {
+            MemoryPlan worker =
+                    WorkerNeeds.of(run, workers, run.data().sequenceLength(), 0).host();
+            SharedMemoryFolder.ofThisMachine()
+                    .warning(workers, new MachineMemory(run, worker, workers, workers).requiredSharedBytes())
+                    .ifPresent(warning -> err.println("warning: " + warning));
+        }
     }
 }

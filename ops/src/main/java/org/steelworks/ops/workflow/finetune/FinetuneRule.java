@@ -44,6 +44,11 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
     /** GPUs need large micro-batches to amortize the kernel launch overhead. */
     private static final int GPU_MICRO_BATCH_TOKENS = 8192;
 
+    /** The prompts that a GPU answers together. Beyond them, the host's work for each row bounds the rate. */
+    private static final int MAX_ROLLOUT_PROMPTS = 64;
+
+    private static final int MIN_ROLLOUT_STEPS = 8;
+
     /** From this length on, the copies of a shared prefix would leave room for few examples in a packed sequence. */
     private static final int LONG_PREFIX_TOKENS = 48;
 
@@ -181,7 +186,15 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
         }
 
         StepConfig withBaseOf(Method trained) {
-            return new StepConfig(lora, length, rows, microBatch, packed, activationCheckpointing, upperLayersOnly, trained == Method.QLORA);
+            return new StepConfig(
+                    lora,
+                    length,
+                    rows,
+                    microBatch,
+                    packed,
+                    activationCheckpointing,
+                    upperLayersOnly,
+                    trained == Method.QLORA);
         }
 
         StepConfig withBatch(int newRows, int newMicroBatch) {
@@ -198,7 +211,8 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
                     run.train().microBatch(),
                     packed,
                     activationCheckpointing,
-                    upperLayersOnly, nf4);
+                    upperLayersOnly,
+                    nf4);
         }
     }
 
@@ -233,7 +247,9 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
     private record MethodChoice(Method method, String reason) {
         String name() {
             String lora = "LoRA of rank " + FinetuneDefaults.RANK;
-            return method == Method.FULL ? "full training" : method == Method.LORA ? lora : "Q" + lora + ", on weights in 4 bits";
+            return method == Method.FULL
+                    ? "full training"
+                    : method == Method.LORA ? lora : "Q" + lora + ", on weights in 4 bits";
         }
     }
 
@@ -266,9 +282,13 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
         if (shape.lora() && gainsFromCheaperSteps(totalExamples)) {
             // Cheaper steps may allow a larger batch.
             double moreExamples = seconds / machine.stepSeconds(shape.inUpperLayers()) * examples(shape);
-            shape = fitShape(machine, methodChoice.method(), batchSize(Math.min(maxEpochs() * (double) data.examples(), moreExamples)))
+            shape = fitShape(
+                            machine,
+                            methodChoice.method(),
+                            batchSize(Math.min(maxEpochs() * (double) data.examples(), moreExamples)))
                     .inUpperLayers();
         }
+        shape = withinTime(machine, shape, seconds);
         double secondsPerStep = machine.stepSeconds(shape);
         long maxSteps = maxSteps(shape);
         long usefulSteps = Math.min(FinetuneDefaults.MIN_STEPS, maxSteps);
@@ -360,9 +380,11 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
             return new MethodChoice(Method.FULL, "an adapter cannot train the rows of the model's added tokens");
         }
         if (!model.trainedOnChatTokens() && data.kind() != RunKind.PRETRAIN) {
-            return new MethodChoice(Method.FULL, "the model's embeddings must learn the turn markers of the chat format");
+            return new MethodChoice(
+                    Method.FULL, "the model's embeddings must learn the turn markers of the chat format");
         }
-        return new MethodChoice(Method.LORA, "it is faster than full training and learns as much from this amount of data");
+        return new MethodChoice(
+                Method.LORA, "it is faster than full training and learns as much from this amount of data");
     }
 
     /** Returns the sequence length that covers all examples except long outliers, which would slow down every step. */
@@ -472,6 +494,9 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
                 preferredShapes = Stream.concat(Stream.of(split), preferredShapes);
             }
         }
+        if (data.kind().readsPromptsOnly() && machine.gpus() > 0) {
+            preferredShapes = rolloutShapes(singleRow, machine.gpus());
+        }
         if (hasLongPrefix()) {
             preferredShapes = longPrefixShapes(lora, batchSize, machine.gpus());
         }
@@ -506,6 +531,42 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
                         .map(checkpointing -> new StepConfig(lora, maxLength(), rows, size, false, checkpointing)))
                 .sorted(Comparator.comparingDouble(shape -> (ownTokens + prefix / shape.microBatch())
                         * (shape.activationCheckpointing() ? CHECKPOINTING_COST : 1)));
+    }
+
+    /**
+     * Returns candidate shapes for GRPO on GPUs, from the largest rollout batch down to one prompt. A decoding step takes
+     * hardly longer for many rows, so the batch grows until the data gives too few steps.
+     */
+    private Stream<StepConfig> rolloutShapes(StepConfig singleRow, int gpus) {
+        int workers = Integer.highestOneBit(gpus);
+        int maxRows = (int) Math.max(
+                singleRow.rows(),
+                Math.min(
+                        (long) MAX_ROLLOUT_PROMPTS * workers,
+                        Long.highestOneBit(maxEpochs() * data.examples() / FinetuneDefaults.MIN_STEPS)));
+        return Stream.of(false, true).flatMap(checkpointing -> Stream.iterate(
+                        Math.max(1, Math.min(MAX_ROLLOUT_PROMPTS, maxRows / workers)),
+                        size -> size > 0,
+                        size -> size / 2)
+                .map(size -> new StepConfig(
+                        singleRow.lora(),
+                        singleRow.length(),
+                        Math.max(singleRow.rows(), Math.min(maxRows, size * workers)),
+                        size,
+                        false,
+                        checkpointing)));
+    }
+
+    /** Halves a rollout batch on GPUs while the time allows too few steps with it. */
+    private StepConfig withinTime(Machine machine, StepConfig shape, double seconds) {
+        if (!data.kind().readsPromptsOnly()
+                || machine.gpus() == 0
+                || shape.microBatch() <= 2
+                || MIN_ROLLOUT_STEPS * machine.stepSeconds(shape) <= seconds) {
+            return shape;
+        }
+        StepConfig half = machine.withUserBatch(shape.withBatch(shape.rows() / 2, shape.microBatch() / 2));
+        return half.microBatch() < shape.microBatch() ? withinTime(machine, half, seconds) : shape;
     }
 
     /** Returns candidate shapes, from the largest micro-batch that keeps all GPUs busy down to one row. */
@@ -585,16 +646,18 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
             MethodChoice methodChoice, StepConfig shape, long steps, boolean endsEarly, double secondsPerStep) {
         double epochs = steps * examples(shape) / data.examples();
         List<String> lines = new ArrayList<>();
-        lines.add("Method: " + methodChoice.name()
-                + ", because " + methodChoice.reason());
+        lines.add("Method: " + methodChoice.name() + ", because " + methodChoice.reason());
         if (shape.upperLayersOnly()) {
             lines.add("Layers: only the upper half is adapted, so that more examples fit into the time");
         }
         lines.add(format(
-                "Batch:  about %.0f examples per step, in sequences of up to %,d tokens%s; small batches give a short run more steps",
+                "Batch:  about %.0f examples per step, in sequences of up to %,d tokens%s; %s",
                 examples(shape),
                 shape.length(),
-                shape.activationCheckpointing() ? ", with activation checkpointing to fit into memory" : ""));
+                shape.activationCheckpointing() ? ", with activation checkpointing to fit into memory" : "",
+                data.kind().readsPromptsOnly() && shape.microBatch() > 2
+                        ? "a GPU answers " + shape.microBatch() + " of them together"
+                        : "small batches give a short run more steps"));
         lines.add(format(
                 "Rate:   %.1e, for this method and a model of width %,d", learningRate(shape), model.hiddenSize()));
         lines.add(format(

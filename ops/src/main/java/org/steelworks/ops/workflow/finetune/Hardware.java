@@ -12,6 +12,8 @@ import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.plan.MemoryPlan;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.platform.machine.MachineFacts;
+import org.steelworks.ops.run.plan.MachineMemory;
+import org.steelworks.ops.run.plan.SharedMemoryFolder;
 import org.steelworks.ops.run.plan.WorkerNeeds;
 
 /**
@@ -56,10 +58,14 @@ record Hardware(
         MemoryPlan plan = WorkerNeeds.of(
                         run, workerCount, length, hasGpus() ? gpus.get(0).freeBytes() : 0)
                 .host();
-        // the workers of a machine share the starting weights and the teacher
+        int onMachine = local ? workerCount : Math.min(workerCount, maxWorkersPerMachine);
+        // A cluster's machines are assumed to have enough shared memory.
         return NODE_BYTES
-                + plan.shared()
-                + (local ? workerCount : Math.min(workerCount, maxWorkersPerMachine)) * (plan.total() - plan.shared());
+                + new MachineMemory(run, plan, workerCount, onMachine)
+                        .bytes(
+                                local && onMachine > 1
+                                        ? SharedMemoryFolder.ofThisMachine().freeBytes()
+                                        : Long.MAX_VALUE);
     }
 
     /** Returns the memory shortage of a run with {@code workerCount} workers, or empty if it fits. */

@@ -217,7 +217,11 @@ final class Planner {
             int used = costs.workers(run);
             log.accept(LocalDevices.describe(
                             used, hardware.gpus().get(0), run.train().precision())
-                    + (used < costs.gpus() ? "; the batch or the memory is too small for all " + costs.gpus() : ""));
+                    + (used >= costs.gpus()
+                            ? ""
+                            : costs.isLimitedByHost(shape)
+                                    ? "; all " + costs.gpus() + " would be slower, because they share the host's memory"
+                                    : "; the batch or the memory is too small for all " + costs.gpus()));
         }
     }
 
@@ -536,7 +540,8 @@ final class Planner {
         // busy.
         int threads = modelInfo.isTiny() ? 1 : Runtime.getRuntime().availableProcessors();
         if (hardware.hasGpus()) {
-            draft = draft.with("train.device", TrainSpec.Device.CUDA.key());
+            draft = draft.with("train.device", TrainSpec.Device.CUDA.key())
+                    .with("train.reduce_dtype", TrainSpec.ReduceDtype.BF16.key());
             mixedPrecision =
                     hardware.gpuRefusal(run, TrainSpec.Precision.BF16_MIXED).isEmpty();
             threads = Math.max(

@@ -1,17 +1,20 @@
 package org.steelworks.ops.workflow.finetune;
 
-import org.steelworks.ops.run.plan.GpuStepTimeEstimate;
-import org.steelworks.core.spec.LoraSpec;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
+import org.steelworks.core.spec.ClusterSpec;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.run.finetune.Workload;
+import org.steelworks.ops.run.plan.GpuStepTimeEstimate;
 import org.steelworks.ops.run.plan.ThroughputProbe;
 import org.steelworks.ops.run.plan.WorkerLayout;
 
@@ -34,6 +37,7 @@ final class StepCosts implements FinetuneRule.Machine {
     private final int layers;
     private final int cpuWorkers;
     private final Map<FinetuneRule.StepConfig, Double> stepSecondsCache = new HashMap<>();
+    private final Map<FinetuneRule.StepConfig, Integer> workersCache = new HashMap<>();
 
     /** @param probeOverrides recipe overrides that apply only while measuring */
     StepCosts(
@@ -61,8 +65,45 @@ final class StepCosts implements FinetuneRule.Machine {
         return costs;
     }
 
-    /** Applies the shape to the draft, with as many workers as the batch and the memory allow. */
+    /** Applies the shape to the draft, with the number of workers that is fastest. */
     RecipeDraft draftForShape(FinetuneRule.StepConfig shape) {
+        return draftForShape(shape, workersCache.computeIfAbsent(shape, this::fastestWorkers));
+    }
+
+    /** A machine's GPUs share its memory bandwidth, so fewer of them may be faster than all. */
+    private int fastestWorkers(FinetuneRule.StepConfig shape) {
+        int most = mostWorkers(shape);
+        int onMachine = Math.min(most, Integer.highestOneBit(machineGpus()));
+        if (!hardware.hasGpus() || onMachine < 2 || reader.request().sets("cluster.workers")) {
+            return most;
+        }
+        int fastest = Stream.iterate(onMachine, workers -> workers > 0, workers -> workers / 2)
+                .filter(workers -> workers == onMachine
+                        || shortageOf(draftForShape(shape, workers)).isEmpty())
+                .min(Comparator.comparingDouble(workers -> {
+                    RunSpec.Training run =
+                            reader.read(draftForShape(shape, workers)).training();
+                    return assumedStepSeconds(run, Workload.full(run), workers(run));
+                }))
+                .orElseThrow();
+        return fastest == onMachine ? most : fastest;
+    }
+
+    private int machineGpus() {
+        return Math.min(hardware.workers(), hardware.maxWorkersPerMachine());
+    }
+
+    private double assumedStepSeconds(RunSpec.Training run, Workload workload, int workers) {
+        return new GpuStepTimeEstimate(run, workload, hardware.gpus().get(0)).stepSeconds(workers, machineGpus());
+    }
+
+    /** Whether more workers would fit, but would make a step slower. */
+    boolean isLimitedByHost(FinetuneRule.StepConfig shape) {
+        return fastestWorkers(shape) < mostWorkers(shape);
+    }
+
+    /** Returns as many workers as the batch and the memory allow. */
+    private int mostWorkers(FinetuneRule.StepConfig shape) {
         int microBatches = shape.rows() / shape.microBatch();
         // a cluster may get more workers later
         int localWorkers =
@@ -71,7 +112,7 @@ final class StepCosts implements FinetuneRule.Machine {
         while (workers > 1 && shortageOf(draftForShape(shape, workers)).isPresent()) {
             workers /= 2;
         }
-        return draftForShape(shape, workers);
+        return workers;
     }
 
     private RecipeDraft draftForShape(FinetuneRule.StepConfig shape, int workers) {
@@ -90,6 +131,11 @@ final class StepCosts implements FinetuneRule.Machine {
         if (cpuWorkers > 1) {
             draftForShape = draftForShape.with(
                     "cluster.threads_per_worker", Runtime.getRuntime().availableProcessors() / workers);
+        }
+        if (hardware.local() && hardware.hasGpus()) {
+            // The workers get the cores of the unused GPUs, so that they can reach the host's bandwidth.
+            int cores = Math.min(Runtime.getRuntime().availableProcessors(), ClusterSpec.CUDA_THREADS * gpus());
+            draftForShape = draftForShape.with("cluster.threads_per_worker", Math.max(1, cores / workers));
         }
         if (shape.upperLayersOnly()) {
             draftForShape = draftForShape.with("lora.layers", (layers + 1) / 2);
@@ -128,7 +174,7 @@ final class StepCosts implements FinetuneRule.Machine {
             if (hardware.hasGpus()) {
                 return hardware.local()
                         ? measureStepSeconds(run, workload, workers)
-                        : GpuStepTimeEstimate.stepSeconds(run, workload, workers);
+                        : assumedStepSeconds(run, workload, workers);
             }
             if (hardware.local()) {
                 return measureStepSeconds(run, workload, workers);

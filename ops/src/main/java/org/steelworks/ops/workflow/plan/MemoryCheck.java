@@ -2,13 +2,15 @@ package org.steelworks.ops.workflow.plan;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.gpu.plan.DistillPlan;
 import org.steelworks.gpu.plan.GpuBudget;
+import org.steelworks.gpu.plan.MemoryPlan;
 import org.steelworks.ops.platform.machine.MachineFacts;
 import org.steelworks.ops.run.finetune.Workload;
+import org.steelworks.ops.run.plan.MachineMemory;
+import org.steelworks.ops.run.plan.SharedMemoryFolder;
 import org.steelworks.ops.run.plan.WorkerLayout;
 import org.steelworks.ops.run.plan.WorkerNeeds;
 
@@ -26,13 +28,28 @@ public record MemoryCheck(List<String> shortages, List<String> warnings) {
         long available =
                 plan.pace() == null ? Long.MAX_VALUE : MachineFacts.read().memoryBytes();
         List<String> shortages = new ArrayList<>();
-        hostShortage(plan, run, layout.workersOnHost(), available).ifPresent(shortages::add);
+        hostShortage(
+                        plan,
+                        run,
+                        layout.workersOnHost(),
+                        hostBytes(run, workload, gpu, layout.workers(), layout.workersOnHost()),
+                        available)
+                .ifPresent(shortages::add);
         gpu.flatMap(WorkerNeeds.onGpu(run, workload.maxLength())::shortageMessage)
                 .ifPresent(shortages::add);
         List<String> warnings = new ArrayList<>();
         packedRollouts(plan, run, workload).ifPresent(warnings::add);
+        if (plan.pace() != null) {
+            SharedMemoryFolder.ofThisMachine()
+                    .warning(plan.machine().workers(), plan.machine().sharedMemoryBytes())
+                    .ifPresent(warnings::add);
+        }
         if (shortages.isEmpty() && plan.oneWorkerFewer() != null) {
-            afterWorkerLoss(plan, layout, available).ifPresent(warnings::add);
+            int remaining = layout.workers() - 1;
+            afterWorkerLoss(
+                            hostBytes(run, workload, gpu, remaining, Math.min(layout.workersOnHost(), remaining)),
+                            available)
+                    .ifPresent(warnings::add);
         }
         PlanReport.OneMachineFewer afterLoss = plan.oneMachineFewer();
         if (afterLoss != null && Boolean.FALSE.equals(afterLoss.fits())) {
@@ -44,8 +61,7 @@ public record MemoryCheck(List<String> shortages, List<String> warnings) {
     }
 
     private static Optional<String> hostShortage(
-            PlanReport plan, RunSpec.Training run, int localWorkers, long available) {
-        long needed = hostBytes(plan, plan.memoryPerWorker().get("total"), localWorkers);
+            PlanReport plan, RunSpec.Training run, int localWorkers, long needed, long available) {
         if (needed <= available) {
             return Optional.empty();
         }
@@ -82,24 +98,23 @@ public record MemoryCheck(List<String> shortages, List<String> warnings) {
     }
 
     /** The remaining workers take over the lost worker's optimizer state and leaves. */
-    private static Optional<String> afterWorkerLoss(PlanReport plan, WorkerLayout layout, long available) {
-        int localWorkers = Math.min(layout.workersOnHost(), layout.workers() - 1);
-        long needed = hostBytes(plan, plan.oneWorkerFewer().memoryBytes(), localWorkers);
+    private static Optional<String> afterWorkerLoss(long needed, long available) {
         return needed <= available
                 ? Optional.empty()
                 : Optional.of("after the loss of a worker, those on this machine need up to " + PlanText.size(needed)
                         + ", and it has " + PlanText.size(available) + "; keep a spare worker in the cluster");
     }
 
-    /**
-     * Returns the host memory that a machine's workers need. They share one copy of the reference model, the frozen
-     * weights and the teacher.
-     */
-    private static long hostBytes(PlanReport plan, long workerBytes, int workers) {
-        Map<String, Long> memory = plan.memoryPerWorker();
-        long shared = memory.getOrDefault("reference", 0L)
-                + memory.getOrDefault("frozen_weights", 0L)
-                + memory.getOrDefault("teacher", 0L);
-        return workerBytes * workers - shared * (workers - 1);
+    /** Returns the host memory that this machine needs for its share of {@code workers} workers. */
+    private static long hostBytes(
+            RunSpec.Training run, Workload workload, Optional<GpuBudget> gpu, int workers, int localWorkers) {
+        MemoryPlan worker = WorkerNeeds.of(
+                        run,
+                        workers,
+                        workload.maxLength(),
+                        gpu.map(GpuBudget::freeBytes).orElse(0L))
+                .host();
+        return new MachineMemory(run, worker, workers, localWorkers)
+                .bytes(SharedMemoryFolder.ofThisMachine().freeBytes());
     }
 }

@@ -32,7 +32,9 @@ public record PlanReport(
         long tokensPerStep,
         long tokens,
         Map<String, Long> memoryPerWorker,
+        Machine machine,
         @JsonUnwrapped Gpu gpu,
+        GpuIdle gpuIdle,
         int leavesPerWorker,
         OneFewer oneWorkerFewer,
         OneMachineFewer oneMachineFewer,
@@ -56,6 +58,28 @@ public record PlanReport(
             Long deviceMemoryBytes,
             Long deviceFreeBytes,
             boolean partialSumsOnHost) {}
+
+    /**
+     * The host memory of the workers on one machine.
+     *
+     * @param memoryBytes all of it, in which what they share counts once
+     * @param sharedMemoryBytes the size that the folder of shared memory needs
+     */
+    @SnakeCase
+    record Machine(int workers, long memoryBytes, long sharedMemoryBytes) {}
+
+    /**
+     * @param share the fraction of a step in which the GPUs wait for their host
+     * @param measured whether the GPUs' own time was measured on this machine
+     * @param changes what would lower it; empty if it is small
+     */
+    @SnakeCase
+    record GpuIdle(double share, boolean measured, List<Change> changes) {
+        /** @param idleShare null if it is unknown */
+        @SnakeCase
+        @JsonInclude(JsonInclude.Include.NON_NULL)
+        record Change(List<String> settings, Double idleShare) {}
+    }
 
     /** The requirements per worker after one worker fails. The last two components are null for CPU runs. */
     @SnakeCase

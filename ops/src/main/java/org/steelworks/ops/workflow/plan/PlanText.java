@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.steelworks.core.model.IdleAdvice;
 import org.steelworks.ops.lab.LinkRate;
 import org.steelworks.ops.run.files.Eta;
 import org.steelworks.ops.run.plan.NetworkShareRule;
@@ -34,6 +35,14 @@ public final class PlanText {
                 "workers",
                 plan.workers() + " for " + plan.leaves() + " leaves, " + plan.replicas() + " replicas of each bucket");
         printMemory(out, "memory of a worker", plan.memoryPerWorker());
+        PlanReport.Machine machine = plan.machine();
+        if (machine.workers() > 1) {
+            row(out, "memory of a machine", size(machine.memoryBytes()) + " for " + machine.workers() + " workers");
+            row(
+                    out,
+                    "  shared memory",
+                    "needs a folder of " + size(machine.sharedMemoryBytes()) + ", such as /dev/shm");
+        }
         PlanReport.Gpu gpu = plan.gpu();
         if (gpu != null) {
             printMemory(out, "memory of its device", gpu.deviceMemoryPerWorker());
@@ -56,6 +65,9 @@ public final class PlanText {
             printNetwork(out, plan.network());
         }
         printThroughput(out, plan);
+        if (plan.gpuIdle() != null) {
+            printIdle(out, plan.gpuIdle());
+        }
         if (plan.scaling() != null) {
             printScaling(out, plan.scaling(), plan.network().machines());
         }
@@ -64,6 +76,17 @@ public final class PlanText {
                 "disk",
                 size(plan.checkpointBytes()) + " per checkpoint, " + size(plan.checkpointsBytes())
                         + " with those that are kept");
+    }
+
+    private static void printIdle(PrintWriter out, PlanReport.GpuIdle idle) {
+        row(
+                out,
+                "GPUs idle",
+                "about " + IdleAdvice.percent(idle.share()) + " % of a step, while the host sums and updates"
+                        + (idle.measured() ? "" : " (from assumed rates)"));
+        for (PlanReport.GpuIdle.Change change : idle.changes()) {
+            row(out, "  lower with", new IdleAdvice.Change(change.settings(), change.idleShare()).text());
+        }
     }
 
     private static void printAfterWorkerLoss(PrintWriter out, PlanReport.OneFewer afterLoss, int leavesBefore) {

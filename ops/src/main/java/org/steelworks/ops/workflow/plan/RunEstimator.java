@@ -8,6 +8,8 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.generation.RankPlan;
+import org.steelworks.core.model.HostPlan;
+import org.steelworks.core.model.IdleAdvice;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.RunSpec;
@@ -27,7 +29,10 @@ import org.steelworks.ops.run.data.SourceEpochs;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
 import org.steelworks.ops.run.finetune.Workload;
 import org.steelworks.ops.run.plan.BatchLayoutRule;
+import org.steelworks.ops.run.plan.GpuStepTimeEstimate;
+import org.steelworks.ops.run.plan.MachineMemory;
 import org.steelworks.ops.run.plan.NetworkShareRule;
+import org.steelworks.ops.run.plan.SharedMemoryFolder;
 import org.steelworks.ops.run.plan.ThroughputProbe;
 import org.steelworks.ops.run.plan.TransportProbe;
 import org.steelworks.ops.run.plan.WorkerLayout;
@@ -49,6 +54,8 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
      * this factor.
      */
     private static final double SPARE_THRESHOLD = 1.5;
+
+    private static final double MIN_ADVISED_IDLE_SHARE = 0.1;
 
     /** Measures this machine for a few seconds, and returns the estimates. */
     public PlanReport estimate(
@@ -108,7 +115,9 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
                 rows * sequenceLength,
                 tokens,
                 hostMemory(needs.host(), lora),
+                machine(new MachineMemory(run, needs.host(), workers, layout.workersPerMachine()), throughput != null),
                 train.device() == TrainSpec.Device.CUDA ? gpuMemory(needs, gpu) : null,
+                train.device() == TrainSpec.Device.CUDA ? gpuIdle(run, workload, probe) : null,
                 needs.leaves(),
                 workers > 1
                         ? afterWorkerLoss(
@@ -125,6 +134,43 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
                 checkpointBytes * checkpointsOnDisk(run, throughput),
                 epochs.sources().stream().map(RunEstimator::source).toList(),
                 vocabulary);
+    }
+
+    /** @param runsHere false if this machine lacks the run's device. The other one is assumed to share memory */
+    private static PlanReport.Machine machine(MachineMemory memory, boolean runsHere) {
+        return new PlanReport.Machine(
+                memory.workersOnMachine(),
+                memory.bytes(runsHere ? SharedMemoryFolder.ofThisMachine().freeBytes() : Long.MAX_VALUE),
+                memory.requiredSharedBytes());
+    }
+
+    /** Leaves out the network, which has its own advice. */
+    private PlanReport.GpuIdle gpuIdle(RunSpec.Training run, Workload workload, ThroughputProbe probe) {
+        int workers = layout.activeWorkers(run);
+        int onMachine = Math.min(workers, layout.workersPerMachine());
+        HostPlan host = WorkerNeeds.hostPlan(
+                run, workers, onMachine, gpu.map(GpuBudget::freeBytes).orElse(0L));
+        double busy;
+        double idle;
+        if (probe == null) {
+            double microBatchSeconds =
+                    new GpuStepTimeEstimate(run, workload, gpu.orElse(GpuBudget.ofSize(0))).microBatchSeconds();
+            busy = host.microBatches() * microBatchSeconds;
+            idle = host.idleSeconds(microBatchSeconds, HostPlan.bytesPerSecond(layout.machineGpus()));
+        } else {
+            ThroughputPlan pace = probe.plan(layout, null);
+            busy = host.microBatches() * pace.leafSeconds() / run.train().accumulate();
+            idle = Math.max(0, pace.stepSeconds() - busy);
+        }
+        double share = idle / (idle + busy);
+        return new PlanReport.GpuIdle(
+                share,
+                probe != null,
+                share < MIN_ADVISED_IDLE_SHARE
+                        ? List.of()
+                        : IdleAdvice.of(run).changes(workers, onMachine, busy, idle).stream()
+                                .map(change -> new PlanReport.GpuIdle.Change(change.settings(), change.idleShare()))
+                                .toList());
     }
 
     private static long checkpointsOnDisk(RunSpec.Training run, PlanReport.Pace throughput) {

@@ -3,7 +3,7 @@ package org.steelworks.ops.run.plan;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
-import org.steelworks.core.generation.Arithmetic;
+import java.util.function.IntConsumer;
 import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.LayerType;
@@ -17,18 +17,15 @@ import org.steelworks.gpu.generate.Decoder;
 import org.steelworks.gpu.generate.GenerationListener;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
-import org.steelworks.gpu.generate.TorchDecoder;
 import org.steelworks.gpu.generate.VectorDecoder;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
-import org.steelworks.gpu.model.DeviceVectors;
-import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.plan.RolloutRule;
 import org.steelworks.gpu.plan.ThroughputPlan.BenchmarkShape;
-import org.steelworks.gpu.selftest.TrainingRate;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
+import org.steelworks.gpu.train.RolloutTrial;
 import org.steelworks.gpu.vector.KernelChoice;
 import org.steelworks.gpu.vector.PackedWeights;
 import org.steelworks.gpu.vector.VectorModel;
@@ -141,38 +138,40 @@ final class GenerationProbe {
     private static double secondsPerToken(
             KernelLibrary library, RunSpec.Training run, Batch batch, LayerType type, int layers, int vocab)
             throws IOException {
-        ParameterTable table =
-                ParameterTable.of(LayerSamples.ofType(run.model().spec().base(), type, layers, vocab));
-        boolean cuda = run.train().device() == TrainSpec.Device.CUDA;
-        FlatVectors initial =
-                cuda ? TrainingRate.weights(table, run.train().precision()) : FlatVectors.initial(table, SEED);
-        if (RolloutRule.usesCpuDecoder(table.spec(), run.train()) && KernelChoice.hasFma()) {
+        ModelSpec model = LayerSamples.ofType(run.model().spec(), type, layers, vocab);
+        int maxPromptTokens = Math.min(MAX_PROMPT_TOKENS, model.maxPositions() - LONG_RUN_TOKENS);
+        int[] prompt = new int[Math.max(1, Math.min(batch.promptTokens() + batch.answerTokens() / 2, maxPromptTokens))];
+        if (RolloutRule.usesCpuDecoder(model, run.train()) && KernelChoice.hasFma()) {
+            ParameterTable table = ParameterTable.of(model.base());
             PackedWeights packed = new PackedWeights(table, false);
-            packed.fill(PackedWeights.Source.of(initial));
+            packed.fill(PackedWeights.Source.of(FlatVectors.initial(table, SEED)));
             packed.awaitVectorKernels();
-            try (VectorModel model = new VectorModel(packed, library.threads())) {
-                return secondsPerToken(new VectorDecoder(model, 0), batch);
+            try (VectorModel decoder = new VectorModel(packed, library.threads())) {
+                return secondsPerToken(tokens -> generate(new VectorDecoder(decoder, 0), batch, prompt, tokens));
             }
         }
+        ParameterTable table = ParameterTable.of(model);
         int positions = Math.max(run.data().sequenceLength(), MAX_PROMPT_TOKENS + LONG_RUN_TOKENS);
-        try (SteelDecoder decoder =
-                        new SteelDecoder(library, table, run.train().precision(), Arithmetic.NEWEST, positions);
-                DeviceVectors weights = decoder.bind(initial)) {
-            return secondsPerToken(new TorchDecoder(decoder, weights, 0), batch);
+        try (RolloutTrial trial = new RolloutTrial(
+                library, table, run.train().precision(), positions, new RepeatingWeights(table, SEED))) {
+            return secondsPerToken(tokens -> trial.generate(prompt, batch.sampling(), batch.rows(), tokens));
         }
     }
 
-    private static double secondsPerToken(Decoder<?> decoder, Batch batch) {
-        int maxPromptTokens = Math.min(MAX_PROMPT_TOKENS, decoder.spec().maxPositions() - LONG_RUN_TOKENS);
-        int[] prompt = new int[Math.max(1, Math.min(batch.promptTokens() + batch.answerTokens() / 2, maxPromptTokens))];
-        timeGeneration(decoder, batch, prompt, LONG_RUN_TOKENS);
-        double extraSeconds = timeGeneration(decoder, batch, prompt, LONG_RUN_TOKENS)
-                - timeGeneration(decoder, batch, prompt, SHORT_RUN_TOKENS);
+    /** @param generation generates answers of the given length */
+    private static double secondsPerToken(IntConsumer generation) {
+        generation.accept(LONG_RUN_TOKENS);
+        double extraSeconds = seconds(generation, LONG_RUN_TOKENS) - seconds(generation, SHORT_RUN_TOKENS);
         return Math.max(0, extraSeconds) / (LONG_RUN_TOKENS - SHORT_RUN_TOKENS);
     }
 
-    private static double timeGeneration(Decoder<?> decoder, Batch batch, int[] prompt, int tokens) {
+    private static double seconds(IntConsumer generation, int tokens) {
         long startNs = System.nanoTime();
+        generation.accept(tokens);
+        return (System.nanoTime() - startNs) / 1e9;
+    }
+
+    private static void generate(Decoder<?> decoder, Batch batch, int[] prompt, int tokens) {
         try (BatchGenerator<?> generator = new BatchGenerator<>(decoder, batch.rows())) {
             for (int answer = 0; answer < batch.rows(); answer++) {
                 generator.add(
@@ -182,6 +181,5 @@ final class GenerationProbe {
                 generator.advance();
             }
         }
-        return (System.nanoTime() - startNs) / 1e9;
     }
 }

@@ -1,6 +1,8 @@
 package org.steelworks.ops.run.plan;
 
+import java.util.Map;
 import org.steelworks.core.model.FlopCount;
+import org.steelworks.core.model.HostPlan;
 import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.LayerType;
@@ -8,14 +10,21 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.RunTraits;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.ops.run.finetune.Workload;
 
 /**
- * Estimates the step time on a cluster's GPUs, which this machine cannot measure. All rates are assumed, for a
- * mid-range card.
+ * Estimates the step time on GPUs that this machine cannot measure, or for numbers of workers that it has not measured.
+ * All rates are assumed. Pure.
+ *
+ * @param gpu the card, whose compute capability selects the rates
  */
-public final class GpuStepTimeEstimate {
-    private static final double BF16_FLOPS = 50e12;
+public record GpuStepTimeEstimate(RunSpec.Training run, Workload workload, GpuBudget gpu) {
+    /** The rates of whole passes in bf16, by compute capability: A100, RTX 4090, H800, B200 and RTX 5090. */
+    private static final Map<Integer, Double> BF16_FLOPS =
+            Map.of(80, 170e12, 89, 110e12, 90, 400e12, 100, 400e12, 103, 400e12, 120, 110e12);
+
+    private static final double MID_RANGE_BF16_FLOPS = 50e12;
     private static final double FP32_FLOPS = 8e12;
     private static final double MEMORY_BYTES_PER_SECOND = 600e9;
 
@@ -32,14 +41,23 @@ public final class GpuStepTimeEstimate {
     /** The delta rule launches kernels for each chunk of tokens in turn. */
     private static final double DELTA_RULE_SECONDS_PER_TOKEN = 5e-6;
 
-    /** The time to copy and update one trained parameter on the host. */
-    private static final double UPDATE_SECONDS_PER_PARAMETER = 1.5e-9;
+    /** The host's time for each row of a decoding step: in each layer, and for each logit on one thread. */
+    private static final double ROW_LAYER_SECONDS = 4e-6;
+
+    private static final double LOGIT_SECONDS = 3e-9;
 
     private static final double COORDINATION_SECONDS = 0.02;
 
-    private GpuStepTimeEstimate() {}
+    /** @param machineGpus the GPUs of one machine, which stand for its memory bandwidth */
+    public double stepSeconds(int workers, int machineGpus) {
+        HostPlan host = WorkerNeeds.hostPlan(run, workers, Math.min(workers, machineGpus), gpu.freeBytes());
+        double microBatchSeconds = microBatchSeconds();
+        return host.microBatches() * microBatchSeconds
+                + host.idleSeconds(microBatchSeconds, HostPlan.bytesPerSecond(machineGpus))
+                + COORDINATION_SECONDS;
+    }
 
-    public static double stepSeconds(RunSpec.Training run, Workload workload, int workers) {
+    public double microBatchSeconds() {
         ModelSpec model = run.model().spec();
         ParameterTable table = ParameterTable.of(model);
         TrainSpec train = run.train();
@@ -58,24 +76,30 @@ public final class GpuStepTimeEstimate {
         if (traits.hasRollouts()) {
             double weightBytes = (double) table.base().elements() * (mixedPrecision ? Short.BYTES : Float.BYTES);
             double sequences = (double) train.microBatch() * traits.sequencesPerSample();
-            double layerSeconds = DECODING_LAYER_SECONDS + (general ? sequences * DECODING_SEQUENCE_SECONDS : 0);
+            double layerSeconds =
+                    DECODING_LAYER_SECONDS + sequences * (general ? DECODING_SEQUENCE_SECONDS : ROW_LAYER_SECONDS);
             microBatchSeconds += (workload.sampled() == null
                             ? traits.rolloutTokens()
                             : workload.sampled().answerTokens())
-                    * Math.max(model.layers() * layerSeconds, weightBytes / MEMORY_BYTES_PER_SECOND);
+                    * (Math.max(model.layers() * layerSeconds, weightBytes / MEMORY_BYTES_PER_SECOND)
+                            + sequences
+                                    * model.vocabSize()
+                                    * LOGIT_SECONDS
+                                    / run.cluster().threadsPerWorker());
         }
-        double microBatches = Math.ceil((double) train.leaves() / workers) * train.accumulate();
-        return microBatches * microBatchSeconds
-                + table.elements() * UPDATE_SECONDS_PER_PARAMETER
-                + COORDINATION_SECONDS;
+        return microBatchSeconds;
     }
 
     /** The time of a forward and backward pass. */
-    private static double passSeconds(ModelSpec model, double rows, int length, boolean mixedPrecision) {
+    private double passSeconds(ModelSpec model, double rows, int length, boolean mixedPrecision) {
         int deltaLayers = LayerSamples.counts(model).getOrDefault(LayerType.LINEAR_ATTENTION, 0);
         return Math.max(
                 model.layers() * TRAINING_LAYER_SECONDS * (model.needsGeneralBlock(length) ? GENERAL_BLOCK_FACTOR : 1)
                         + deltaLayers * rows * length * DELTA_RULE_SECONDS_PER_TOKEN,
-                rows * FlopCount.ofSequence(model, length) / (mixedPrecision ? BF16_FLOPS : FP32_FLOPS));
+                rows
+                        * FlopCount.ofSequence(model, length)
+                        / (mixedPrecision
+                                ? BF16_FLOPS.getOrDefault(gpu.capability(), MID_RANGE_BF16_FLOPS)
+                                : FP32_FLOPS));
     }
 }

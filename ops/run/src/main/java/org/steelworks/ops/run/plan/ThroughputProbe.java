@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.RankPlan;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.model.HostPlan;
 import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
@@ -83,7 +84,12 @@ public final class ThroughputProbe {
         this.train = run.kind().isFineTuning()
                 ? run.train().withRowsPerSample(run.traits().sequencesPerSample())
                 : run.train();
-        this.shape = BenchmarkShape.of(train, run.model().spec(), workload.length());
+        // GRPO trains on one prompt's answers at a time, however many it generates together.
+        TrainSpec pass = run.kind().readsPromptsOnly() && train.device() == TrainSpec.Device.CUDA
+                ? train.withBatch(
+                        run.traits().sequencesPerSample(), run.traits().sequencesPerSample())
+                : train;
+        this.shape = BenchmarkShape.of(pass, run.model().spec(), workload.length());
         int maxConcurrency =
                 Runtime.getRuntime().availableProcessors() / run.cluster().threadsPerWorker();
         this.concurrency = train.device() == TrainSpec.Device.CUDA
@@ -265,6 +271,14 @@ public final class ThroughputProbe {
             pace = pace.withValidationLikeTraining(train, (workload.validationBatches() + workers - 1L) / workers);
         }
         pace = pace.withExtraStepTime((leaves - evenLeaves) * pace.leafSeconds(), train.steps());
+        if (cuda) {
+            // The probe's one worker had the host's bandwidth to itself.
+            double shared = WorkerNeeds.hostPlan(run, workers, localWorkers, 0)
+                    .idleSeconds(
+                            pace.leafSeconds() / train.accumulate(), HostPlan.bytesPerSecond(layout.machineGpus()));
+            double alone = pace.stepSeconds() - leaves * pace.leafSeconds();
+            pace = pace.withExtraStepTime(localWorkers > 1 ? Math.max(0, shared - alone) : 0, train.steps());
+        }
         if (network != null && layout.machines() > 1) {
             double networkSeconds = network.addedSeconds(
                     ranks == null ? layout.traffic(run) : layout.traffic(run, ranks),

@@ -7,6 +7,7 @@ import org.steelworks.core.generation.WorkerMemory;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.gpu.plan.TrafficPlan;
+import org.steelworks.ops.platform.machine.CudaDevices;
 
 /**
  * The distribution of a run's workers over machines.
@@ -43,6 +44,11 @@ public record WorkerLayout(int workers, int machines, boolean lab) {
         return (workers + machines - 1) / machines;
     }
 
+    /** The GPUs of a machine: those of this one, or one for each planned worker. */
+    public int machineGpus() {
+        return Math.max(workersPerMachine(), CudaDevices.detect().names().size());
+    }
+
     /** Scales to another number of machines, with the same workers per machine. */
     public WorkerLayout withMachines(int count) {
         return new WorkerLayout(workersPerMachine() * count, count, lab);
@@ -72,7 +78,7 @@ public record WorkerLayout(int workers, int machines, boolean lab) {
     }
 
     /** Returns the number of workers that get at least one leaf. The others stay idle. */
-    int activeWorkers(RunSpec.Training run) {
+    public int activeWorkers(RunSpec.Training run) {
         return (int) Math.min(workers, run.train().leaves());
     }
 

@@ -1,6 +1,7 @@
 package org.steelworks.ops.run.plan;
 
 import org.steelworks.core.generation.WorkerMemory;
+import org.steelworks.core.model.HostPlan;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
@@ -43,6 +44,19 @@ public record WorkerNeeds(int leaves, MemoryPlan host, DevicePlan device) {
         DevicePlan device =
                 DevicePlan.of(table, train, leaves, sequenceLength, run.objective(), headChunkRows, deviceBytes);
         return new WorkerNeeds(leaves, device.sumsOnHost() ? host.withSumsOnHost(table, train, workers) : host, device);
+    }
+
+    /** The host's part of a step on GPUs with this much memory, or 0 if that is unknown. */
+    public static HostPlan hostPlan(RunSpec.Training run, int workers, int workersOnMachine, long deviceBytes) {
+        return new HostPlan(
+                ParameterTable.of(run.model().spec()),
+                run.train(),
+                workers,
+                workersOnMachine,
+                run.cluster().replicas(),
+                deviceBytes > 0
+                        && of(run, workers, run.data().sequenceLength(), deviceBytes)
+                                .offloadsSums());
     }
 
     /** What a worker of the run would report. A size of 0 means unknown. */
