@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
@@ -28,6 +29,9 @@ public final class Nvrtc {
      * @param cubin machine code. Unlike PTX, it also loads with a driver that is older than the compiler.
      */
     public record Program(byte[] cubin, String ptx) {}
+
+    /** The compute capabilities of Xavier, Orin and Thor. */
+    private static final Set<Integer> TEGRA = Set.of(72, 87, 101);
 
     /** JNA unloads a library that nothing refers to. */
     private static final Set<NativeLibrary> LOADED = ConcurrentHashMap.newKeySet();
@@ -75,9 +79,7 @@ public final class Nvrtc {
      * @throws DeviceMissingException with the compiler's messages, if it fails
      */
     public Program compile(String source, int capability, String... definitions) {
-        int architecture = architectures().stream()
-                .filter(known -> known / 10 == capability / 10 && known <= capability)
-                .max(Integer::compare)
+        int architecture = architecture(architectures(), capability)
                 .orElseThrow(() -> new DeviceMissingException(
                         "NVRTC makes no code for compute capability " + capability / 10 + "." + capability % 10));
         List<String> options = new ArrayList<>(EXACT_ARITHMETIC);
@@ -95,6 +97,14 @@ public final class Nvrtc {
         } finally {
             call("nvrtcDestroyProgram", (Object) program);
         }
+    }
+
+    /** Chooses among the known architectures. Code for a Tegra system runs on no other card. */
+    static Optional<Integer> architecture(List<Integer> known, int capability) {
+        return known.stream()
+                .filter(each -> each / 10 == capability / 10 && each <= capability)
+                .filter(each -> each == capability || !TEGRA.contains(each))
+                .max(Integer::compare);
     }
 
     private byte[] output(Pointer program, String kind) {

@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.tensor.BufferSource;
@@ -18,6 +20,9 @@ import org.steelworks.core.tensor.SharedReadOnlyBuffer;
  */
 public final class PinnedMemory implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PinnedMemory.class);
+    /** The environment variable that turns pinning on or off. */
+    public static final String VARIABLE = "STEEL_GPU_PINNING";
+
     /** CU_MEMHOSTREGISTER_PORTABLE: the memory is pinned for all CUDA contexts. */
     private static final int PORTABLE = 1;
 
@@ -30,7 +35,25 @@ public final class PinnedMemory implements AutoCloseable {
     }
 
     public static PinnedMemory of(Placement placement) {
-        return new PinnedMemory(placement == Placement.CUDA);
+        return new PinnedMemory(placement == Placement.CUDA && whyOff().isEmpty());
+    }
+
+    /** Returns why this process pins nothing, or empty if it does. */
+    public static Optional<String> whyOff() {
+        return whyOff(System.getenv().getOrDefault(VARIABLE, ""), System.getProperty("os.version"));
+    }
+
+    /** WSL allows as little as 0.5 GB of pinned memory. Beyond that, allocations on the GPU fail too. */
+    static Optional<String> whyOff(String setting, String kernelRelease) {
+        return switch (setting) {
+            case "on" -> Optional.empty();
+            case "off" -> Optional.of(VARIABLE + " is off");
+            case "" ->
+                kernelRelease.toLowerCase(Locale.ROOT).contains("microsoft")
+                        ? Optional.of("WSL allows little pinned memory")
+                        : Optional.empty();
+            default -> throw new DeviceMissingException(VARIABLE + " must be on or off: correct it, or unset it");
+        };
     }
 
     /** Pins a direct buffer if the device is a GPU. */

@@ -3,12 +3,14 @@ package org.steelworks.ops.admin.doctor;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.steelworks.core.spec.TrainSpec;
@@ -17,6 +19,7 @@ import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.CudaSupportRule;
+import org.steelworks.gpu.selftest.CublasTiming;
 import org.steelworks.gpu.selftest.TrainingRate;
 import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceFault;
@@ -74,6 +77,7 @@ public final class GpuCheck {
                 CudaDriver.deviceName() + ", " + ByteSize.format(CudaDriver.memoryBytes()) + ", driver for CUDA "
                         + CudaDriver.driverVersion()));
         addFinding(checkPinning());
+        addFinding(timeProducts(gpu));
         List<TrainSpec.Precision> precisions = new ArrayList<>();
         for (TrainSpec.Precision precision : TrainSpec.Precision.values()) {
             Optional<String> unsupportedReason = CudaSupportRule.unsupportedReason(
@@ -99,7 +103,14 @@ public final class GpuCheck {
      * Checks that shared memory can be pinned. Gradients live in mapped files in /dev/shm, and some drivers, kernels
      * and containers cannot page-lock those.
      */
-    private static Finding checkPinning() {
+    private Finding checkPinning() {
+        Optional<String> off = PinnedMemory.whyOff();
+        if (off.isPresent()) {
+            return Finding.warning(
+                    "pinning",
+                    "no memory is pinned, because " + off.get(),
+                    "copies of gradients will be slow: " + PinnedMemory.VARIABLE + "=on pins it");
+        }
         String advice =
                 "copies of gradients will be slow: run ulimit -l unlimited, or give a container --ulimit memlock=-1";
         try (FileChannel file = FileChannel.open(
@@ -108,13 +119,41 @@ public final class GpuCheck {
                         StandardOpenOption.WRITE,
                         StandardOpenOption.DELETE_ON_CLOSE);
                 PinnedMemory pages = PinnedMemory.of(Placement.CUDA)) {
-            pages.pin(file.map(FileChannel.MapMode.READ_WRITE, 0, PINNED_TEST_BYTES));
+            // A worker has written the memory before it pins it.
+            file.write(ByteBuffer.allocate(PINNED_TEST_BYTES));
+            ByteBuffer memory = file.map(FileChannel.MapMode.READ_WRITE, 0, PINNED_TEST_BYTES);
+            long startNs = System.nanoTime();
+            pages.pin(memory);
+            double bytesPerSecond = PINNED_TEST_BYTES * 1e9 / Math.max(1, System.nanoTime() - startNs);
+            report.put("pinning_bytes_per_second", pages.allPinned() ? bytesPerSecond : null);
             return pages.allPinned()
-                    ? Finding.ok("pinning", "the driver locks memory in /dev/shm")
+                    ? Finding.ok(
+                            "pinning",
+                            String.format(
+                                    Locale.ROOT,
+                                    "the driver locks memory in /dev/shm at %.1f GB/s, so several workers add %.1f s to each recovery"
+                                            + " for each billion parameters",
+                                    bytesPerSecond / 1e9,
+                                    Short.BYTES * 1e9 / bytesPerSecond))
                     : Finding.warning("pinning", "the driver cannot lock memory in /dev/shm", advice);
         } catch (IOException e) {
             return Finding.warning("pinning", "/dev/shm cannot be written: " + e.getMessage(), "run steel doctor");
         }
+    }
+
+    private Finding timeProducts(KernelLibrary gpu) {
+        CublasTiming timing = CublasTiming.measure(gpu);
+        report.putObject("small_product_seconds")
+                .put("with_workspace_config", timing.withVariable())
+                .put("without", timing.withoutVariable());
+        return Finding.ok(
+                "cublas",
+                String.format(
+                        Locale.ROOT,
+                        "a small product takes %.0f µs with %s, which runs need, and %.0f µs without it",
+                        1e6 * timing.withVariable(),
+                        CublasTiming.VARIABLE,
+                        1e6 * timing.withoutVariable()));
     }
 
     private void addFinding(Finding finding) {

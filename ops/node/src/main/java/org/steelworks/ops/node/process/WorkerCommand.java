@@ -15,20 +15,23 @@ import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.ops.platform.machine.CompilerDirectives;
 import org.steelworks.ops.platform.machine.CudaDevices;
 import org.steelworks.ops.platform.machine.OomScore;
+import org.steelworks.ops.platform.machine.SocketBinding;
 import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /**
  * The command line of one worker process.
  *
+ * @param prefix the words that bind the process to CPUs. The program that they name replaces itself with the JVM
  * @param arguments the command, starting with the Java binary
  * @param environment the variables to set in addition to the node's
  * @param log the file that receives the output
  */
-record WorkerCommand(List<String> arguments, Map<String, String> environment, Path log) {
+record WorkerCommand(List<String> prefix, List<String> arguments, Map<String, String> environment, Path log) {
     /** A log above this size is rotated before the next start. One older log is kept. */
     private static final long MAX_LOG_BYTES = 16L << 20;
 
     WorkerCommand {
+        prefix = List.copyOf(prefix);
         arguments = List.copyOf(arguments);
         environment = Map.copyOf(environment);
     }
@@ -66,7 +69,9 @@ record WorkerCommand(List<String> arguments, Map<String, String> environment, Pa
                     Integer.toString(
                             devices.slotsOnDeviceOf(slot, settings.udpHosts().size())));
         }
-        return new WorkerCommand(arguments, environment, log);
+        List<String> prefix =
+                SocketBinding.commandPrefix(devices, slot, settings.udpHosts().size(), settings.threads());
+        return new WorkerCommand(prefix, arguments, environment, log);
     }
 
     /** Rotates the log if it is too large, and returns the offset at which the next process's output begins. */
@@ -82,6 +87,7 @@ record WorkerCommand(List<String> arguments, Map<String, String> environment, Pa
         Disk.createFolders(log.getParent());
         List<String> command = new ArrayList<>(arguments);
         command.addAll(1, CompilerDirectives.flags(log.resolveSibling("." + log.getFileName() + ".compiler")));
+        command.addAll(0, prefix);
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().putAll(environment);
         builder.redirectErrorStream(true);

@@ -26,7 +26,7 @@ class WorkerCommandTest {
         assertThat(program.toFile().setExecutable(true)).isTrue();
 
         ChildProcess worker =
-                new WorkerCommand(List.of(program.toString()), Map.of(), dir.resolve("worker.log")).start();
+                new WorkerCommand(List.of(), List.of(program.toString()), Map.of(), dir.resolve("worker.log")).start();
         try {
             assertThat(oomScoreAdj(worker.pid())).isEqualTo(Math.min(1000, nodeScoreAdj + 500));
             assertThat(oomScoreAdj(ProcessHandle.current().pid())).isEqualTo(nodeScoreAdj);

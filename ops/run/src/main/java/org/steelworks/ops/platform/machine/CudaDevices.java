@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -26,8 +27,9 @@ import org.steelworks.gpu.tensor.DeviceMissingException;
  * The NVIDIA devices that this process may use. Each worker sees exactly one.
  *
  * @param names in the format of {@code CUDA_VISIBLE_DEVICES}
+ * @param addresses their PCI addresses, or none unless each name is a UUID that the driver lists
  */
-public record CudaDevices(List<String> names) {
+public record CudaDevices(List<String> names, List<String> addresses) {
     public static final String VARIABLE = "CUDA_VISIBLE_DEVICES";
 
     private static final Pattern DEVICE_FILE = Pattern.compile("nvidia(\\d+)");
@@ -41,6 +43,11 @@ public record CudaDevices(List<String> names) {
 
     public CudaDevices {
         names = List.copyOf(names);
+        addresses = List.copyOf(addresses);
+    }
+
+    public CudaDevices(List<String> names) {
+        this(names, List.of());
     }
 
     /**
@@ -57,6 +64,20 @@ public record CudaDevices(List<String> names) {
      * Names devices by UUID if the driver reports one for each, because CUDA renumbers the devices when one disappears.
      */
     static CudaDevices of(String visible, Path deviceFiles, Path driverInfoDir) {
+        List<String> names = named(visible, deviceFiles, driverInfoDir).names;
+        if (names.isEmpty() || !names.get(0).startsWith("GPU-")) {
+            return new CudaDevices(names);
+        }
+        Map<String, String> addresses = new HashMap<>();
+        listed(driverInfoDir).forEach(gpu -> addresses.put(gpu.uuid, gpu.address));
+        return new CudaDevices(
+                names,
+                addresses.keySet().containsAll(names)
+                        ? names.stream().map(addresses::get).toList()
+                        : List.of());
+    }
+
+    private static CudaDevices named(String visible, Path deviceFiles, Path driverInfoDir) {
         if (visible != null) {
             return new CudaDevices(Arrays.stream(visible.split(","))
                     .map(String::strip)
@@ -70,7 +91,8 @@ public record CudaDevices(List<String> names) {
                     .map(name -> Integer.valueOf(name.group(1)))
                     .sorted()
                     .toList();
-            Map<Integer, String> uuids = uuidsByMinor(driverInfoDir);
+            Map<Integer, String> uuids = new HashMap<>();
+            listed(driverInfoDir).forEach(gpu -> uuids.put(gpu.minor, gpu.uuid));
             return new CudaDevices(
                     uuids.keySet().containsAll(minors)
                             ? withInstances(minors.stream().map(uuids::get).toList())
@@ -105,21 +127,27 @@ public record CudaDevices(List<String> names) {
         return answers.stream().flatMap(answer -> answer.join().stream()).toList();
     }
 
-    private static Map<Integer, String> uuidsByMinor(Path driverInfoDir) {
-        Map<Integer, String> uuids = new HashMap<>();
+    /** A GPU as the driver lists it. Its folder is named after its PCI address. */
+    private record Listed(int minor, String uuid, String address) {}
+
+    private static List<Listed> listed(Path driverInfoDir) {
+        List<Listed> gpus = new ArrayList<>();
         try (Stream<Path> folders = Files.list(driverInfoDir)) {
             for (Path folder : folders.toList()) {
                 String text = Files.readString(folder.resolve("information"));
                 Matcher uuid = UUID.matcher(text);
                 Matcher minor = MINOR.matcher(text);
                 if (uuid.find() && minor.find()) {
-                    uuids.put(Integer.valueOf(minor.group(1)), uuid.group(1));
+                    gpus.add(new Listed(
+                            Integer.parseInt(minor.group(1)),
+                            uuid.group(1),
+                            folder.getFileName().toString()));
                 }
             }
-            return uuids;
+            return gpus;
         } catch (IOException e) {
             // no driver, or a container that hides its files
-            return Map.of();
+            return List.of();
         }
     }
 
