@@ -40,6 +40,9 @@ import org.steelworks.gpu.tensor.FlatVectors;
 public final class RolloutCount {
     private static final int SAMPLED_ROWS = 200;
 
+    /** A process compiles its vector loops once it has sampled about a thousand rows. */
+    private static final int WARM_UP_ROWS = 3000;
+
     /** Each repetition of the decoding step takes a position. */
     private static final int SPARE_POSITIONS = 16;
 
@@ -96,7 +99,8 @@ public final class RolloutCount {
 
     /** The decoding step is at the middle of the answers. */
     private void countGeneration(SteelDecoder decoder, DeviceVectors weights) {
-        int prompts = RolloutRule.groupsPerBatch(setup.model(), setup.train(), grpo, setup.train().microBatch());
+        int prompts = RolloutRule.groupsPerBatch(
+                setup.model(), setup.train(), grpo, setup.train().microBatch());
         int rows = prompts * grpo.completions();
         int position = grpo.promptTokens() + grpo.newTokens() / 2;
         ByteBuffer logits = AlignedBuffers.allocate(DType.F32, (long) rows * vocabulary);
@@ -124,7 +128,8 @@ public final class RolloutCount {
         counts.put("rows", rows);
         counts.put("completions", grpo.completions());
         counts.put("new_tokens", grpo.newTokens());
-        counts.put("read_bytes", weights.base().bytes() + rows * decoder.decoding().cacheBytes(position));
+        counts.put(
+                "read_bytes", weights.base().bytes() + rows * decoder.decoding().cacheBytes(position));
         counts.put("sampling_threads", setup.threads());
     }
 
@@ -144,17 +149,18 @@ public final class RolloutCount {
                         random.ints(grpo.newTokens(), 0, vocabulary).toArray(), false))
                 .limit(grpo.completions())
                 .toList();
-        counts.put("training", counter.apply(() -> work.trainOn(
-                new long[1],
-                Collections.singletonList(prompt),
-                List.of(answers),
-                weights,
-                new GradientTarget(gradient, true, 1),
-                SectionListener.NONE,
-                () -> false)));
+        counts.put(
+                "training",
+                counter.apply(() -> work.trainOn(
+                        new long[1],
+                        Collections.singletonList(prompt),
+                        List.of(answers),
+                        weights,
+                        new GradientTarget(gradient, true, 1),
+                        SectionListener.NONE,
+                        () -> false)));
     }
 
-    /** The first half of the rows is a warm-up. */
     private void timeSampling() {
         Random random = new Random(1);
         ByteBuffer logits = AlignedBuffers.allocate(DType.F32, vocabulary);
@@ -163,7 +169,7 @@ public final class RolloutCount {
         }
         float[] row = new float[vocabulary];
         long startNs = 0;
-        for (int i = -SAMPLED_ROWS; i < SAMPLED_ROWS; i++) {
+        for (int i = -WARM_UP_ROWS; i < SAMPLED_ROWS; i++) {
             startNs = i == 0 ? System.nanoTime() : startNs;
             logits.clear().asFloatBuffer().get(row);
             SamplingRule.next(row, new int[1], new Sampling(grpo.temperature(), 0, grpo.topP(), 1, i), 0);

@@ -1,16 +1,16 @@
 package org.steelworks.gpu.generate;
 
-import org.steelworks.gpu.tensor.PartThreads;
-import java.util.stream.IntStream;
-import java.util.function.Supplier;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.gpu.model.ComputeCancelled;
+import org.steelworks.gpu.tensor.PartThreads;
 
 /**
  * Generates any number of sequences with continuous batching. Each round prefills one chunk of a prompt, or several

@@ -1,10 +1,10 @@
 package org.steelworks.gpu.generate;
 
-import java.util.BitSet;
-import java.util.function.Supplier;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /** The tokens and sampling state of one sequence in a {@link BatchGenerator}. Device thread only. */
 final class DecodeState {

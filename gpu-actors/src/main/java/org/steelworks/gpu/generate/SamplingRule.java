@@ -1,8 +1,8 @@
 package org.steelworks.gpu.generate;
 
-import java.util.Optional;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Optional;
 
 /**
  * Samples a token from the logits of one position. Applies repetition penalty, adjustments, filter, temperature, top-k,
@@ -69,23 +69,25 @@ public final class SamplingRule {
     /** @param temperature what the logits still have to be divided by */
     private static int draw(float[] logits, double temperature, float maxLogit, Sampling sampling, double uniform) {
         if (sampling.topP() == 1) {
-            return drawWithoutTopP(scaled(logits, temperature), maxLogit, sampling.minP(), uniform);
+            return drawWithoutTopP(logits, temperature, maxLogit, sampling.minP(), uniform);
         }
         Optional<Nucleus> nucleus = logits.length > MAX_EXACT_TOKENS
-                ? Nucleus.of(logits, temperature, maxLogit, sampling.topP())
+                ? Nucleus.of(new WeightBlock(logits, temperature, maxLogit, 0), sampling.topP())
                 : Optional.empty();
-        return nucleus.map(kept -> kept.ids()[drawWithoutTopP(kept.scaledLogits(), maxLogit, sampling.minP(), uniform)])
+        return nucleus.map(
+                        kept -> kept.ids()[drawWithoutTopP(kept.scaledLogits(), 1, maxLogit, sampling.minP(), uniform)])
                 .orElseGet(() -> sampleFromProbabilities(
                         softmax(scaled(logits, temperature), maxLogit, sampling.topP(), sampling.minP()), uniform));
     }
 
-    private static int drawWithoutTopP(float[] scaled, float maxLogit, double minP, double uniform) {
-        int estimated = scaled.length > MAX_EXACT_TOKENS
-                ? FastSampler.choose(scaled, maxLogit, minP, uniform)
+    private static int drawWithoutTopP(
+            float[] logits, double temperature, float maxLogit, double minP, double uniform) {
+        int estimated = logits.length > MAX_EXACT_TOKENS
+                ? FastSampler.choose(new WeightBlock(logits, temperature, maxLogit, minP), uniform)
                 : FastSampler.UNDECIDED;
         return estimated != FastSampler.UNDECIDED
                 ? estimated
-                : sampleFromProbabilities(softmax(scaled, maxLogit, 1, minP), uniform);
+                : sampleFromProbabilities(softmax(scaled(logits, temperature), maxLogit, 1, minP), uniform);
     }
 
     /**

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.within;
 
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.steelworks.core.tensor.Bfloat16;
 
 /** Tests that {@link SamplingRule} samples the same tokens as the reference {@link SortingSampler}. */
 class SamplingEquivalenceTest {
@@ -59,6 +61,25 @@ class SamplingEquivalenceTest {
         }
     }
 
+    /** Top-p sets most of these tokens aside, by a limit that rises from block to block. */
+    @Test
+    void shouldChooseTheSameTokenFromALargeVocabulary() {
+        Random random = new Random(4);
+        for (int i = 0; i < 60; i++) {
+            double deviation = 0.5 + 6 * random.nextDouble();
+            float[] logits = new float[20_000];
+            for (int id = 0; id < logits.length; id++) {
+                // Logits in bf16 have many ties.
+                logits[id] = Bfloat16.value(Bfloat16.of((float) (deviation * random.nextGaussian())));
+            }
+            Sampling sampling = new Sampling(0.5 + random.nextDouble(), 0, 1 - 0.5 * random.nextDouble(), 1, i);
+
+            assertThat(SamplingRule.next(logits, new int[0], sampling, 0))
+                    .as("case %d", i)
+                    .isEqualTo(SortingSampler.next(logits, new int[0], sampling, 0));
+        }
+    }
+
     @Test
     void shouldChooseTheSameTokenNearCdfBoundaries() {
         Random random = new Random(2);
@@ -81,11 +102,40 @@ class SamplingEquivalenceTest {
     @Test
     void shouldKeepFastExpWithinItsErrorBound() {
         double maxRelativeError = 0;
-        for (int i = 0; i <= 40 * 1024; i++) {
+        for (int i = 0; i <= FastExp.MAX_DISTANCE * 1024; i++) {
             maxRelativeError = Math.max(
                     maxRelativeError, Math.abs(FastExp.expNegative(i / 1024.0) / StrictMath.exp(-i / 1024.0) - 1));
         }
         assertThat(maxRelativeError).isLessThan(FastExp.MAX_RELATIVE_ERROR);
+    }
+
+    @Test
+    void shouldKeepEachFormOfTheWeightsWithinTheErrorBound() {
+        Random random = new Random(5);
+        for (WeightPass pass : List.of(WeightPass.SCALAR, WeightPass.CHOICE.awaitBest())) {
+            for (double temperature : new double[] {1, 0.7, 3}) {
+                float[] logits = new float[WeightPass.BLOCK];
+                for (int i = 0; i < logits.length; i++) {
+                    logits[i] = (float) (temperature * (5 - 70 * random.nextDouble()));
+                }
+                logits[7] = Float.NaN;
+                logits[8] = Float.NEGATIVE_INFINITY;
+                logits[9] = -Float.MAX_VALUE / 2;
+                float[] scaled = logits.clone();
+                double[] weights = new double[logits.length];
+
+                double sum = pass.weigh(scaled, temperature, 5, 60, weights);
+
+                for (int i = 0; i < logits.length; i++) {
+                    float exact = (float) (logits[i] / temperature);
+                    double weight = 5.0 - exact <= 60 ? StrictMath.exp(exact - 5.0) : 0;
+                    assertThat(Float.compare(scaled[i], exact)).isZero();
+                    assertThat(weights[i]).isCloseTo(weight, within(weight * FastExp.MAX_RELATIVE_ERROR));
+                }
+                // Only the order of the additions differs.
+                assertThat(sum).isCloseTo(Arrays.stream(weights).sum(), within(1e-13 * sum));
+            }
+        }
     }
 
     @Test

@@ -31,21 +31,26 @@ class RolloutsTest {
     /** Batching changes probabilities by only about 1e-7, too little to alter any of the few tokens sampled here. */
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw_gqa2", "softmoe_v3_senet"})
-    void shouldGenerateTheSameCompletionsBatchedAndUnbatched(String variant) {
+    void shouldGenerateTheSameCompletionsBatchedAndUnbatchedOnAnyThreads(String variant) {
         OnDevice.run(library -> {
             long openTensorsBefore = library.memory().openTensors();
-            List<String> unbatched = generateCompletions(library, variant, Arithmetic.V1);
+            List<String> unbatched = generateCompletions(library, variant, Arithmetic.V1, 1);
 
             assertThat(unbatched)
                     .hasSize(12)
                     .anyMatch(answer -> answer.endsWith("true"))
                     .anyMatch(answer -> answer.endsWith("false"));
-            assertThat(generateCompletions(library, variant, Arithmetic.V2)).isEqualTo(unbatched);
+            for (int threads : new int[] {1, 2, 5}) {
+                assertThat(generateCompletions(library, variant, Arithmetic.V2, threads))
+                        .as("%d threads", threads)
+                        .isEqualTo(unbatched);
+            }
             assertThat(library.memory().openTensors()).isEqualTo(openTensorsBefore);
         });
     }
 
-    private static List<String> generateCompletions(KernelLibrary library, String variant, Arithmetic arithmetic) {
+    private static List<String> generateCompletions(
+            KernelLibrary library, String variant, Arithmetic arithmetic, int threads) {
         RunSetup baseSetup = SeparateDeviceMemoryTest.setup(variant, TrainSpec.Precision.FP32);
         ObjectiveSpec.Grpo grpo = new ObjectiveSpec.Grpo(
                 4,
@@ -84,7 +89,7 @@ class RolloutsTest {
         ParameterTable table = ParameterTable.of(setup.model());
         try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32, arithmetic);
                 DeviceVectors weights = decoder.bind(FlatVectors.initial(table, 5));
-                Rollouts rollouts = new Rollouts(decoder, setup, 1)) {
+                Rollouts rollouts = new Rollouts(decoder, setup, threads)) {
             try (DeviceVectors staleWeights = decoder.bind(FlatVectors.initial(table, 4))) {
                 // the packed copy of these weights must not be reused
                 rollouts.generate(groups, staleWeights, EOS_TOKEN_IDS, () -> false);
