@@ -3,9 +3,10 @@
 
     python tools/make_lora_cases.py gpu-actors/src/test/resources/goldens/lora
 
-Needs PyTorch, transformers 5.27 and peft 0.15 or newer.
+Needs PyTorch, transformers 5.27, peft 0.15 or newer, and bitsandbytes 0.51.
 No weights are stored: those of the model and of the adapter follow from their names, as in make_family_cases.py.
 A case has the logits, samples of each gradient, and the losses and gradient norms of STEPS steps of AdamW from B = 0.
+A case whose name ends in nf4 has the values that bitsandbytes gives its linear layers, and records their checksum.
 """
 
 import argparse
@@ -16,6 +17,7 @@ import zlib
 from pathlib import Path
 from typing import Any
 
+import bitsandbytes.functional as bnb
 import peft
 import torch
 import transformers
@@ -42,7 +44,32 @@ CASES: dict[str, tuple[str, int, float, list[str]]] = {
     "phi3": ("phi3_tied_longrope", 2, 4, EVERY),
     "granite4": ("granite4_tied", 2, 4, EVERY),
     "lfm3": ("lfm3_tied", 2, 2, EVERY),
+    "llama_biases_nf4": ("llama_linear", 3, 2, ALL),
+    "mistral_nf4": ("mistral", 2, 4, ALL),
+    "qwen3_5_nf4": ("qwen3_5", 2, 4, EVERY),
+    "phi3_nf4": ("phi3_tied_longrope", 2, 4, EVERY),
 }
+
+
+def nf4(values: torch.Tensor) -> torch.Tensor:
+    codes, state = bnb.quantize_4bit(values, blocksize=64, quant_type="nf4", compress_statistics=False)
+    return torch.as_tensor(bnb.dequantize_4bit(codes, state)).reshape(values.shape)
+
+
+def layer_matrices(model: Any) -> dict[str, torch.Tensor]:
+    """The matrices that transformers gives to bitsandbytes."""
+    modules = model.named_modules()
+    return {name: each.weight for name, each in modules if isinstance(each, torch.nn.Linear) and name != "lm_head"}
+
+
+def nf4_edges() -> dict[str, torch.Tensor]:
+    """A block with each boundary between two levels and its neighbours, special blocks, and an incomplete one."""
+    levels = torch.as_tensor(bnb.get_4bit_type("nf4", device="cpu"))
+    bounds = (levels[1:] + levels[:-1]) / 2
+    edges = torch.cat([levels, bounds, bounds.nextafter(bounds + 1), bounds.nextafter(bounds - 1), torch.zeros(3)])
+    noise = torch.randn(20 * 64, generator=torch.Generator().manual_seed(1)).bfloat16().float()
+    values = torch.cat([edges, 0.37 * edges, torch.zeros(64), 1e-41 * edges, 3e38 * edges, noise, 0.37 * edges[:61]])
+    return {"nf4_original": values, "nf4_rounded": nf4(values.view(1, -1)).flatten()}
 
 
 def own_name(name: str) -> str:
@@ -50,11 +77,19 @@ def own_name(name: str) -> str:
     return name.removeprefix("base_model.model.").replace(".base_layer", "").replace(".default", "")
 
 
-def build(config: Config, lora: Config) -> Any:
+def build_base(config: Config, lora: Config) -> Any:
     base: Any = transformers.AutoModelForCausalLM.from_config(
         transformers.AutoConfig.for_model(**copy.deepcopy(config))
     )
     set_weights(base)
+    if lora.get("base") == "nf4":
+        for matrix in layer_matrices(base).values():
+            matrix.data.copy_(nf4(matrix.data))
+    return base
+
+
+def build(config: Config, lora: Config) -> Any:
+    base = build_base(config, lora)
     targets = EVERY[0] if lora["targets"] == EVERY else lora["targets"]
     model = peft.get_peft_model(base, peft.LoraConfig(r=lora["rank"], lora_alpha=lora["alpha"], target_modules=targets))
     for name, parameter in trained(model).items():
@@ -108,6 +143,9 @@ def make(name: str, config: Config, lora: Config) -> tuple[Config, torch.Tensor]
         "ids": ids.flatten().tolist(),
         "parameters": zlib.crc32(" ".join(names).encode()),
     }
+    if "base" in lora:
+        matrices = sorted(layer_matrices(build_base(config, lora)).items())
+        case["matrices"] = zlib.crc32(b"".join(matrix.detach().numpy().tobytes() for _, matrix in matrices))
     numbers = [one["logits"], one["loss"].reshape(1), *(sampled(one[name]) for name in names), *steps.values()]
     return case | errors, torch.cat([part.float() for part in numbers])
 
@@ -117,10 +155,10 @@ def main() -> None:
     parser.add_argument("out", type=Path)
     arguments = parser.parse_args()
     torch.set_num_threads(1)
-    lines, tensors = [], {}
+    lines, tensors = [], nf4_edges()
     for name, (model, rank, alpha, targets) in CASES.items():
         family, keys = FAMILIES[model]
-        lora = {"rank": rank, "alpha": alpha, "targets": targets}
+        lora = {"rank": rank, "alpha": alpha, "targets": targets} | ({"base": "nf4"} if name.endswith("nf4") else {})
         case, tensors[name] = make(name, {"model_type": family} | SMALL | keys, lora)
         lines.append(f"{json.dumps(name)}: {json.dumps(case)}")
     arguments.out.mkdir(parents=True, exist_ok=True)

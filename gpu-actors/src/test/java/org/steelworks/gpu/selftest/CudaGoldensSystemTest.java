@@ -43,6 +43,7 @@ class CudaGoldensSystemTest {
                 .contains("llama", "mistral", "qwen2", "qwen3", "qwen3_5_text", "gemma3_text", "lfm3");
         // The other cases of peft have head sizes that a GPU's attention does not support.
         LoraGoldenTest.check(OnDevice.gpu(set), "mistral", precision);
+        LoraGoldenTest.check(OnDevice.gpu(set), "mistral_nf4", precision);
     }
 
     @ParameterizedTest

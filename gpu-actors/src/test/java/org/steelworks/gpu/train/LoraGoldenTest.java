@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.FloatBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.zip.CRC32;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,6 +22,7 @@ import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.model.LoraAdapter;
+import org.steelworks.core.model.Nf4Layout;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
@@ -30,6 +34,7 @@ import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.HostTensor;
+import org.steelworks.core.tensor.Nf4;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.InMemoryWeights;
 import org.steelworks.gpu.fixture.OnDevice;
@@ -41,6 +46,7 @@ import org.steelworks.gpu.model.GradientTarget;
 import org.steelworks.gpu.model.KvCache;
 import org.steelworks.gpu.model.MicroBatch;
 import org.steelworks.gpu.model.MicroBatchLoss;
+import org.steelworks.gpu.model.Nf4Loader;
 import org.steelworks.gpu.model.SectionListener;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.CausalLmLoss;
@@ -126,6 +132,23 @@ public class LoraGoldenTest {
         });
     }
 
+    private static DeviceVectors bindBase(SteelDecoder decoder, KernelLibrary library, FlatVectors base) {
+        if (!decoder.table().spec().hasNf4Base()) {
+            return decoder.bind(base);
+        }
+        DType type = decoder.decoding().precision() == TrainSpec.Precision.FP32 ? DType.F32 : DType.BF16;
+        try {
+            return Nf4Loader.load(
+                    library,
+                    base.table(),
+                    type,
+                    Nf4Loader.Source.of(base.table(), PackedWeights.Source.of(base)::read),
+                    Nf4Loader.Storage.PRIVATE);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     /** Returns the loss and its gradient. */
     private static Map.Entry<Double, FlatVectors> gradient(
             KernelLibrary library,
@@ -136,7 +159,7 @@ public class LoraGoldenTest {
             int recompute) {
         FlatVectors gradient = FlatVectors.zeros((adapter == null ? base : adapter).table());
         try (SteelDecoder decoder = new SteelDecoder(library, gradient.table(), precision);
-                DeviceVectors frozen = decoder.bind(base);
+                DeviceVectors frozen = bindBase(decoder, library, base);
                 DeviceVectors weights = decoder.bind(adapter == null ? base : adapter);
                 DeviceVectors deviceGradient = decoder.bind(gradient)) {
             weights.attachToBase(frozen);
@@ -195,10 +218,10 @@ public class LoraGoldenTest {
             ModelSpec model = ModelConfigReader.read(golden.get("config").toString(), name);
             int rank = golden.at("/lora/rank").asInt();
             double alpha = golden.at("/lora/alpha").asDouble();
-            this.table = ParameterTable.of(model.withLora(
-                    targets.equals(List.of("all-linear"))
+            this.table = ParameterTable.of(model.withLora((targets.equals(List.of("all-linear"))
                             ? LoraSpec.allLinear(model, rank, alpha)
-                            : new LoraSpec(rank, alpha, targets)));
+                            : new LoraSpec(rank, alpha, targets))
+                    .withBase(LoraSpec.BaseFormat.parse(golden.at("/lora/base").textValue()))));
             this.base = TinyModels.weightsSeededByName(table.base());
             this.adapter = TinyModels.weightsSeededByName(table);
             this.ids = GoldenFiles.ints(golden.get("ids"));
@@ -219,7 +242,7 @@ public class LoraGoldenTest {
                     .isEqualTo(golden.get("parameters").asLong());
             checkLibtorchLogits(library);
             LoraAdapter values = LoraAdapter.read(table, PackedWeights.Source.of(adapter)::read);
-            PackedWeights.Source frozen = PackedWeights.Source.of(base);
+            PackedWeights.Source frozen = PackedWeights.Source.of(expandedBase());
             checkCpuDecoder("CPU decoder", frozen, PackedAdapter.of(values));
             checkCpuDecoder(
                     "merged weights",
@@ -238,7 +261,7 @@ public class LoraGoldenTest {
                     gradient(library, base, adapter, MicroBatch.ofRows(tokens, ROWS), precision, 0);
             checkGradient("gradient", unpacked);
             try (SteelDecoder decoder = new SteelDecoder(library, table, precision);
-                    DeviceVectors baseWeights = decoder.bind(base);
+                    DeviceVectors baseWeights = bindBase(decoder, library, base);
                     DeviceVectors weights = decoder.bind(adapter)) {
                 weights.attachToBase(baseWeights);
                 checkGradient("gradient with shared prefixes", SharedPrefixPasses.run(decoder, weights, ids, LENGTH));
@@ -253,10 +276,30 @@ public class LoraGoldenTest {
                     .isEqualTo(unpacked.getValue().buffers());
         }
 
+        /** Returns the base's values. Quantized ones must be exactly those of bitsandbytes. */
+        private FlatVectors expandedBase() {
+            if (!table.spec().hasNf4Base()) {
+                return base;
+            }
+            FlatVectors expanded = TinyModels.weightsSeededByName(table.base());
+            CRC32 checksum = new CRC32();
+            table.base().parameters().stream()
+                    .filter(parameter -> Nf4Layout.quantizes(table.base(), parameter))
+                    .sorted(Comparator.comparing(Parameter::name))
+                    .forEach(matrix -> {
+                        Nf4.round(expanded.bytes(matrix).asFloatBuffer());
+                        checksum.update(expanded.bytes(matrix));
+                    });
+            assertThat(checksum.getValue())
+                    .as(name)
+                    .isEqualTo(golden.get("matrices").asLong());
+            return expanded;
+        }
+
         /** Checks the logits of a full pass and of cached decoding. */
         private void checkLibtorchLogits(KernelLibrary library) {
             try (SteelDecoder decoder = new SteelDecoder(library, table, precision);
-                    DeviceVectors frozen = decoder.bind(base);
+                    DeviceVectors frozen = bindBase(decoder, library, base);
                     DeviceVectors weights = decoder.bind(adapter);
                     KvCache cache = decoder.cache(LENGTH)) {
                 weights.attachToBase(frozen);

@@ -164,7 +164,8 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
                         0,
                         parts -> Digest128.combine(Arrays.asList(parts)),
                         // An audit would find the flipped bit before the comparison of replicas does.
-                        corruptSlot >= 0 ? AuditSettings.OFF : new AuditSettings(3, false, true), null),
+                        corruptSlot >= 0 ? AuditSettings.OFF : new AuditSettings(3, false, true),
+                        null),
                 this,
                 0,
                 0);

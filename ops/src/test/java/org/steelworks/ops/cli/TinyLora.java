@@ -34,8 +34,12 @@ public final class TinyLora {
 
     /** Writes a run's folder with one checkpoint of rank 4 and alpha 8 on all linear layers. */
     public static Path writeRun(Path run, Path base, long seed) throws IOException {
+        return writeRun(run, base, seed, LoraSpec.BaseFormat.UNQUANTIZED);
+    }
+
+    public static Path writeRun(Path run, Path base, long seed, LoraSpec.BaseFormat format) throws IOException {
         ModelSpec baseSpec = ModelImport.readSpec(base);
-        ModelSpec model = baseSpec.withLora(LoraSpec.allLinear(baseSpec, 4, 8));
+        ModelSpec model = baseSpec.withLora(LoraSpec.allLinear(baseSpec, 4, 8).withBase(format));
         DirectoryStore store = new DirectoryStore(run.resolve("checkpoints"));
         Random random = new Random(seed);
         BucketGroup group = new BucketGroupWriter(store)

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Predicate;
 import org.awaitility.Awaitility;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
@@ -82,5 +83,33 @@ public record TrainedRun(Path dir) {
                 assertThat(actual.read(step)).usingRecursiveComparison().isEqualTo(expected.read(step));
             }
         }
+    }
+
+    /** Trains the recipe again in another folder, and kills one of its three workers. */
+    public void assertThreeWorkersWithAKillRepeat(Path recipe, Path other, int steps) throws Exception {
+        TrainedRun killed = new TrainedRun(other);
+        Path log = Path.of(other + ".log");
+        Process node = SteelProcess.start(
+                log,
+                List.of("-XX:+UseSerialGC"),
+                List.of(
+                        "train",
+                        recipe,
+                        "--dir",
+                        killed.dir(),
+                        "--workers",
+                        3,
+                        "--set",
+                        "cluster.workers={min: 3, max: 3}"));
+        try {
+            killed.awaitStep(1);
+            node.children().findFirst().orElseThrow().destroyForcibly();
+            assertThat(node.waitFor()).as(Files.readString(log)).isZero();
+        } finally {
+            node.destroyForcibly();
+        }
+        assertThat(Steel.metric(killed.dir(), steps, "generation"))
+                .isGreaterThan(Steel.metric(killed.dir(), 1, "generation"));
+        killed.assertSameAs(this, steps);
     }
 }

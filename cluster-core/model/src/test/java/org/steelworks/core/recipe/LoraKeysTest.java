@@ -46,6 +46,15 @@ class LoraKeysTest {
     }
 
     @Test
+    void shouldQuantizeOnlyTheBaseOfAnAdapter() {
+        assertThat(lora("rank: 2").base()).isEqualTo(LoraSpec.BaseFormat.UNQUANTIZED);
+        assertThat(lora("rank: 2, base: nf4, layers: 2").base()).isEqualTo(LoraSpec.BaseFormat.NF4);
+        for (String section : List.of("base: nf4", "base: nf4, rank: 0")) {
+            assertThatThrownBy(() -> lora(section)).hasMessageContainingAll("lora.base", "Set lora.rank, such as 16");
+        }
+    }
+
+    @Test
     void shouldRefuseLayersThatCannotApply() {
         assertThatThrownBy(() -> lora("rank: 2, layers: 13")).hasMessageContaining("only 12 layers");
         assertThatThrownBy(() -> lora("layers: 2")).hasMessageContaining("without lora.rank");

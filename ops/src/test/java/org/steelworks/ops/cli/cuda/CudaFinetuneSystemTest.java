@@ -42,6 +42,7 @@ class CudaFinetuneSystemTest {
     private final Map<String, String> environment =
             new HashMap<>(Map.of("STAND_IN_CARD", "4090", "CUDA_VISIBLE_DEVICES", "0"));
     private Process process;
+    private int rows = 20;
 
     @AfterEach
     void stop() throws InterruptedException {
@@ -69,8 +70,31 @@ class CudaFinetuneSystemTest {
     }
 
     @Test
+    void finetuneWithQloraMatchesTheCpu() throws Exception {
+        Path model = TinyModel.write(folder.resolve("start"));
+
+        assertThat(finetune(0, model, "gpu", "--qlora", "--set=train.steps=12")).contains("QLoRA", "  after:");
+        finetune(0, model, "cpu", "--qlora", "--set=train.steps=12", "--device=cpu");
+
+        assertThat(folder.resolve("gpu/recipe.yaml")).content().contains("base: nf4", "reduce_dtype: bf16");
+        assertThat(losses("gpu")).hasSize(12).containsExactly(losses("cpu"), within(TOLERANCE));
+    }
+
+    @Test
+    void finetuneAnswersManyPromptsTogether() throws Exception {
+        rows = 200;
+        Path model = TinyModel.write(folder.resolve("start"));
+
+        String output = finetune(
+                0, model, "gpu", "--reward=gsm8k", "--set=train.steps=2", "--set=grpo.new_tokens=4", "--minutes=600");
+
+        assertThat(output).contains("a GPU answers 32 of them together", "  after:");
+        assertThat(losses("gpu")).hasSize(2);
+    }
+
+    @Test
     void failsBeforeLoadingIfTooLittleGpuMemoryIsFree() throws Exception {
-        environment.put("STAND_IN_USED_MIB", "12288");
+        environment.put("STAND_IN_USED_MIB", "20480");
 
         assertThat(finetune(2, largeModel(), "out")).contains("of the GPU's 24.00 GiB", "stop the other programs");
         assertThat(folder.resolve("out")).doesNotExist();
@@ -133,8 +157,8 @@ class CudaFinetuneSystemTest {
     private String finetune(int expectedExitCode, Path model, String out, String... extraArguments) throws IOException {
         Path data = Files.writeString(
                 folder.resolve("rows.csv"),
-                IntStream.range(0, 20)
-                        .mapToObj(i -> "Parcel " + i + (i % 2 == 0 ? " came,good" : " broke,bad"))
+                IntStream.range(0, rows)
+                        .mapToObj(i -> "Parcel " + i + (i % 2 == 0 ? " came,1" : " broke,2"))
                         .collect(Collectors.joining("\n", "question,answer\n", "\n")));
         List<Object> arguments =
                 new ArrayList<>(List.of("finetune", model, "--data", data, "--out", folder.resolve(out)));

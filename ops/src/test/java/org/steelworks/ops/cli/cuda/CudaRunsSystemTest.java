@@ -107,6 +107,26 @@ class CudaRunsSystemTest {
         assertKillChangesNoBit(recipe, gpu);
     }
 
+    /** Each micro-batch of GRPO generates 24 answers together. */
+    @ParameterizedTest
+    @CsvSource({"sft", "grpo"})
+    void qloraSurvivesAKill(String kind) throws IOException {
+        Path recipe = Files.writeString(
+                folder.resolve(kind + "-qlora.yaml"),
+                Files.readString(recipe(kind, 4, "bf16-mixed", "bf16"))
+                        .replace("rank: 4", "rank: 4, base: nf4")
+                        .replace(
+                                "global_batch: 2\n  micro_batch: 1",
+                                kind.equals("grpo")
+                                        ? "global_batch: 16\n  micro_batch: 8"
+                                        : "global_batch: 2\n  micro_batch: 1"));
+        Job alone = submit(recipe, "cuda", 1);
+        awaitMetrics(alone);
+
+        assertKillChangesNoBit(recipe, alone);
+        assertThat(steel("checkpoint", "inspect", alone.run.dir())).contains("nf4", "fused");
+    }
+
     private static void assertKillChangesNoBit(Path recipe, Job undisturbed) throws IOException {
         Job jobWithKill = submit(recipe, "cuda", 2);
         killAWorker(jobWithKill);

@@ -22,7 +22,6 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.NodeProcesses;
 import org.steelworks.ops.cli.Steel;
-import org.steelworks.ops.cli.SteelProcess;
 import org.steelworks.ops.cli.TrainedRun;
 import org.steelworks.ops.testkit.TinyModel;
 
@@ -78,33 +77,6 @@ class DistillationSystemTest {
                         .formatted(rows, distill, STEPS));
     }
 
-    private void assertThreeWorkersWithAKillRepeat(Path recipe, Path alone) throws Exception {
-        TrainedRun killed = new TrainedRun(folder.resolve("killed"));
-        Path log = folder.resolve("log");
-        Process node = SteelProcess.start(
-                log,
-                List.of("-XX:+UseSerialGC"),
-                List.of(
-                        "train",
-                        recipe,
-                        "--dir",
-                        killed.dir(),
-                        "--workers",
-                        3,
-                        "--set",
-                        "cluster.workers={min: 3, max: 3}"));
-        try {
-            killed.awaitStep(1);
-            node.children().findFirst().orElseThrow().destroyForcibly();
-            assertThat(node.waitFor()).as(Files.readString(log)).isZero();
-        } finally {
-            node.destroyForcibly();
-        }
-        assertThat(Steel.metric(killed.dir(), STEPS, "generation"))
-                .isGreaterThan(Steel.metric(killed.dir(), 1, "generation"));
-        killed.assertSameAs(new TrainedRun(alone), STEPS);
-    }
-
     @Test
     void shouldLearnGivenTextAndResumeForkReplayAndExport() throws Exception {
         Path recipe = recipe("answers.jsonl", "weight: 0.75");
@@ -116,7 +88,7 @@ class DistillationSystemTest {
                         within(ROUNDING));
         assertThat(List.of("cross_entropy", "divergence"))
                 .allMatch(name -> Files.exists(run.resolve("plots/" + name + ".svg")));
-        assertThreeWorkersWithAKillRepeat(recipe, run);
+        new TrainedRun(run).assertThreeWorkersWithAKillRepeat(recipe, folder.resolve("killed"), STEPS);
 
         String hash = Steel.hash(run);
         Disk.delete(run.resolve("checkpoints/step-00000040"));
@@ -211,7 +183,7 @@ class DistillationSystemTest {
         assertThat(Steel.expectFailure(
                         "fork", run, "--at", 10, "--dir", folder.resolve("fork"), "--set", "distill.on_policy=0.5"))
                 .contains("must stay 1");
-        assertThreeWorkersWithAKillRepeat(recipe, run);
+        new TrainedRun(run).assertThreeWorkersWithAKillRepeat(recipe, folder.resolve("killed"), STEPS);
     }
 
     @Test
