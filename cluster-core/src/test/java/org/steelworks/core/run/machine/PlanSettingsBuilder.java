@@ -1,6 +1,5 @@
 package org.steelworks.core.run.machine;
 
-import org.steelworks.core.model.IdleAdvice;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import org.steelworks.core.bucket.UpdateUnits;
@@ -8,7 +7,6 @@ import org.steelworks.core.digest.Digest128;
 
 /** Builds {@link RunPlanSettings}. By default, two workers train one bucket for 100 steps, without audits. */
 final class PlanSettingsBuilder {
-    private IdleAdvice idleAdvice;
     private int leaves = CoordinatorFixture.LEAVES;
     private int[] bucketElements = {10};
     private UpdateUnits units = UpdateUnits.single(1);
@@ -97,11 +95,7 @@ final class PlanSettingsBuilder {
                 snapshotDue,
                 saveEveryNs,
                 digestFold,
-                audits, idleAdvice);
-    }
-
-    public PlanSettingsBuilder idleAdvice(IdleAdvice advice) {
-        this.idleAdvice = advice;
-        return this;
+                audits,
+                null);
     }
 }

@@ -252,6 +252,8 @@ class CudaCommandsSystemTest {
                     .as("relative error of an all-zero result")
                     .isEqualTo(1);
         });
+        assertThat(report.path("pinning_bytes_per_second").asDouble()).isPositive();
+        assertThat(report.path("small_product_seconds")).hasSize(2).allMatch(seconds -> seconds.asDouble() > 0);
         assertThat(report.at("/speed/micro_batch").asInt()).isEqualTo(8);
         assertThat(report.at("/device/cuda.device").asText()).isEqualTo("Stand-in");
         assertWorkOfAStep(report.at("/speed/step/parts"));

@@ -5,12 +5,22 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.model.HostPlan;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.ops.cli.SparseModel;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.plan.WorkerNeeds;
 
 /** Runs {@code bench/gpu_step.py}, and compares its counts with what the model's shape implies. */
 @Tag("cuda")
@@ -28,26 +38,7 @@ class CudaStepCountSystemTest {
 
     @Test
     void shouldCountAStepOfSteelLlm(@TempDir Path folder) throws Exception {
-        Path json = folder.resolve("step.json");
-        Path errors = folder.resolve("errors");
-        Process process = new ProcessBuilder(
-                        "python3",
-                        "bench/gpu_step.py",
-                        "--json",
-                        "--set=train.steps=1000",
-                        "--class-path=" + System.getProperty("java.class.path"))
-                .directory(Path.of(System.getProperty("steel.home")).toFile())
-                .redirectOutput(json.toFile())
-                .redirectError(errors.toFile())
-                .start();
-        try {
-            assertThat(process.waitFor(15, TimeUnit.MINUTES)).isTrue();
-        } finally {
-            process.descendants().forEach(ProcessHandle::destroyForcibly);
-            process.destroyForcibly();
-        }
-        assertThat(process.exitValue()).as(Files.readString(errors)).isZero();
-        JsonNode step = new ObjectMapper().readTree(json.toFile());
+        JsonNode step = count(folder, "--set=train.steps=1000");
 
         double gradientGb = 2 * PARAMETERS;
         assertCount(step, "/part_gb/pcie", 8 * (WEIGHTS_GB + gradientGb));
@@ -71,6 +62,82 @@ class CudaStepCountSystemTest {
         assertThat(step.required("kernels").asText()).isEqualTo("fused");
         assertThat(step.required("elementwise_gb").asDouble()).isBetween(1.0, 120.0);
         assertThat(step.required("idle_seconds").asDouble()).isBetween(0.3, 0.55);
+    }
+
+    @Test
+    void shouldCountTheHostsBytesOfFineTuningAsThePlanDoes(@TempDir Path folder) throws Exception {
+        Path recipe = recipe(folder, "kind: dpo\ndata: {train: [{path: rows}], sequence_length: 256}");
+
+        JsonNode step = count(folder, "--recipe=" + recipe);
+
+        RunSpec.Training run =
+                RunRecipes.reader().read(recipe, Overrides.none()).training();
+        HostPlan plan = WorkerNeeds.hostPlan(run, 2, 2, 0);
+        double exchanged = Stream.of("pcie", "host_sums", "weight_copies")
+                .mapToDouble(part -> step.requiredAt("/part_gb/" + part).asDouble())
+                .sum();
+        assertThat(exchanged).isCloseTo(plan.exchangeBytes() / 1e9, withinPercentage(PERCENT));
+        assertCount(step, "/part_gb/update", plan.updateBytes() / 1e9);
+        // Four pairs in 2 layers with 16 heads of 64.
+        assertCount(step, "/attention_backward_tflop", 5 * 2 * 8 * 16 * 64 * 256.0 * 256 / 1e12);
+    }
+
+    @Test
+    void shouldCountTheGenerationOfGrpo(@TempDir Path folder) throws Exception {
+        Path recipe = recipe(
+                folder,
+                """
+                kind: grpo
+                data: {train: [{path: rows}]}
+                lora: {rank: 8, base: nf4}
+                grpo: {completions: 4, prompt_tokens: 32, new_tokens: 64, reward: {name: gsm8k}}
+                """);
+
+        JsonNode step = count(folder, "--recipe=" + recipe, "--card=4090");
+
+        assertCount(step, "/generation/rows", 4 * 4);
+        assertCount(
+                step,
+                "/generation/tokens_per_second",
+                16 * 64 / step.requiredAt("/part_seconds/generation").asDouble());
+        assertThat(step.requiredAt("/generation/launches").asInt()).isPositive();
+    }
+
+    private static Path recipe(Path folder, String sections) throws IOException {
+        SparseModel.write(
+                folder.resolve("model"),
+                """
+                {"model_type": "llama", "vocab_size": 32000, "hidden_size": 1024, "intermediate_size": 4096,
+                 "num_hidden_layers": 2, "num_attention_heads": 16}
+                """);
+        return Files.writeString(
+                folder.resolve("recipe.yaml"),
+                """
+                model: {init: model}
+                train: {device: cuda, precision: bf16-mixed, reduce_dtype: bf16, global_batch: 8, micro_batch: 4}
+                """
+                        + sections);
+    }
+
+    private static JsonNode count(Path folder, String... options) throws Exception {
+        List<String> command = new ArrayList<>(List.of(
+                "python3", "bench/gpu_step.py", "--json", "--class-path=" + System.getProperty("java.class.path")));
+        command.addAll(List.of(options));
+        Path json = folder.resolve("step.json");
+        Path errors = folder.resolve("errors");
+        Process process = new ProcessBuilder(command)
+                .directory(Path.of(System.getProperty("steel.home")).toFile())
+                .redirectOutput(json.toFile())
+                .redirectError(errors.toFile())
+                .start();
+        try {
+            assertThat(process.waitFor(15, TimeUnit.MINUTES)).isTrue();
+        } finally {
+            process.descendants().forEach(ProcessHandle::destroyForcibly);
+            process.destroyForcibly();
+        }
+        assertThat(process.exitValue()).as(Files.readString(errors)).isZero();
+        return new ObjectMapper().readTree(json.toFile());
     }
 
     private static void assertCount(JsonNode step, String pointer, double expected) {

@@ -72,13 +72,43 @@ class ClusterPlanTest {
         assertThat(lowMemory.recomputeLayers()).isEqualTo(32);
     }
 
+    /** The short form is {@code GpuPlanTest}. */
+    @Test
+    @Tag("long")
+    void shouldTrainAllWeightsOnFewOfAMachinesGpusAndSumInBf16() throws Exception {
+        node("server", 90, 80, 0);
+        ObjectNode server = ((ObjectNode) status.path("nodes").get(0)).put("memory_bytes", 1024 * GIB);
+        server.withObject("/processors").put("gpus", 8);
+        IntStream.range(1, 8).forEach(slot -> status.withArray("workers")
+                .addObject()
+                .put("node", "server")
+                .put("state", "idle"));
+
+        RunSpec.Training run = plan(900, FinetuneRule.Method.FULL, "train.global_batch=32", "train.micro_batch=4");
+
+        assertThat(run.train().reduceDtype()).isEqualTo(TrainSpec.ReduceDtype.BF16);
+        assertThat(run.cluster().maxWorkers()).isEqualTo(2);
+        assertThat(output.toString()).contains("Device: 2 GPUs", "all 8 would be slower");
+    }
+
+    /** The short form is {@code FinetuneRuleTest}. */
+    @Test
+    @Tag("long")
+    void shouldChooseQloraForACardOf12Gib() throws Exception {
+        node("small", 86, 12, 0);
+
+        assertThat(plan(900, FinetuneRule.Method.AUTO).model().spec().hasNf4Base())
+                .isTrue();
+        assertThat(output.toString()).contains("QLoRA", "neither full training nor LoRA fits");
+    }
+
     @Test
     void shouldSuggestOnlyApplicableFixesIfTheModelDoesNotFit() {
         node("free", 89, 24, 0);
         assertThatThrownBy(() -> plan(10, FinetuneRule.Method.FULL))
                 .hasMessageContaining("--lora")
                 .hasMessageNotContaining("other programs");
-        node("half-filled", 89, 24, 12);
+        node("nearly-filled", 89, 24, 20);
         assertThatThrownBy(() -> plan(10, FinetuneRule.Method.AUTO))
                 .hasMessageContainingAll("24.00 GiB", "stop the other programs");
         node("old", 75, 15, 0);
@@ -129,7 +159,7 @@ class ClusterPlanTest {
         return ClusterHardware.of(status, Optional.ofNullable(requestedDevice), output::write);
     }
 
-    private RunSpec.Training plan(int tokens, FinetuneRule.Method method) throws Exception {
+    private RunSpec.Training plan(int tokens, FinetuneRule.Method method, String... settings) throws Exception {
         Path dir = Files.createTempDirectory(folder, "plan");
         Path model = SparseModel.write(dir.resolve("start"), SparseModel.LLAMA_8B);
         Path data = Files.writeString(
@@ -137,8 +167,8 @@ class ClusterPlanTest {
                 IntStream.range(0, 50)
                         .mapToObj(i -> "x".repeat(tokens) + i + "," + i)
                         .collect(Collectors.joining("\n", "question,answer\n", "\n")));
-        Request request =
-                new Request(model.toString(), List.of(data), List.of(), Map.of(), List.of(), method, 10, List.of());
+        Request request = new Request(
+                model.toString(), List.of(data), List.of(), Map.of(), List.of(), method, 10, List.of(settings));
         OutputFolder out = new OutputFolder(dir.resolve("out"));
         out.begin(request);
         CommandLine command = new CommandLine(new FinetuneCommand()).setErr(new PrintWriter(output, true));

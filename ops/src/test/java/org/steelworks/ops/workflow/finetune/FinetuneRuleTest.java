@@ -20,7 +20,7 @@ class FinetuneRuleTest {
     private static final FinetuneRule.Model SMALL = new FinetuneRule.Model(135_000_000, 576, 2048, true, true, false);
     private static final long GIB = 1L << 30;
 
-    /** Trains 200 tokens per second. Full training needs 8 GiB, and LoRA 2 GiB. */
+    /** Trains 200 tokens per second. Full training needs 8 GiB, LoRA 2 GiB, and QLoRA 1 GiB. */
     private record Laptop(long memoryBytes, int cpuWorkers) implements FinetuneRule.Machine {
         Laptop(long memoryBytes) {
             this(memoryBytes, 1);
@@ -33,7 +33,8 @@ class FinetuneRuleTest {
 
         @Override
         public Optional<MemoryShortage> shortage(FinetuneRule.StepConfig stepConfig) {
-            return MemoryShortage.onHost((stepConfig.lora() ? 2 : 8) * GIB, memoryBytes, "this machine");
+            return MemoryShortage.onHost(
+                    (stepConfig.nf4() ? 1 : stepConfig.lora() ? 2 : 8) * GIB, memoryBytes, "this machine");
         }
 
         @Override
@@ -98,6 +99,36 @@ class FinetuneRuleTest {
     }
 
     @Test
+    void shouldQuantizeOnlyIfLoraDoesNotFit() {
+        FinetuneRule rule = rule(SMALL, 10_000, List.of(40));
+
+        assertThat(rule.choose(new Laptop(2 * GIB), 600, 20).shape().nf4()).isFalse();
+        assertThat(rule.choose(new Laptop(GIB), 600, 20).shape().nf4()).isTrue();
+        assertThatThrownBy(() -> new FinetuneRule(SMALL, rule.data(), FinetuneRule.Method.LORA, true)
+                        .choose(new Laptop(GIB), 600, 20))
+                .hasMessageContaining("use --qlora or");
+    }
+
+    /** Ten epochs of 40 prompts give the 40 steps that a run needs only with batches of up to 10. */
+    @ParameterizedTest
+    @CsvSource({
+        "5000, 1, 100, 64, 64",
+        "5000, 1, 20, 16, 16",
+        "5000, 2, 20, 32, 16",
+        "40, 1, 100, 8, 8",
+        "5000, 0, 100, 2, 2"
+    })
+    void shouldSizeRolloutBatchesByTheMemoryOfTheGpus(int prompts, int gpus, int rowLimit, int rows, int microBatch) {
+        FinetuneRule.Data data = new FinetuneRule.Data(RunKind.GRPO, prompts, 200, List.of(100), 5);
+
+        FinetuneRule.StepConfig shape = new FinetuneRule(SMALL, data, FinetuneRule.Method.LORA, false)
+                .choose(new RowLimit(rowLimit, gpus), 600, 20)
+                .shape();
+
+        assertThat(List.of(shape.rows(), shape.microBatch())).containsExactly(rows, microBatch);
+    }
+
+    @Test
     void shouldGiveEachCpuWorkerAMicroBatchOfTheSameStep() {
         FinetuneRule.StepConfig shape = rule(SMALL, 10_000, List.of(40))
                 .choose(new Laptop(16 * GIB, 2), 600, 20)
@@ -122,8 +153,8 @@ class FinetuneRuleTest {
 
         assertThat(rule.choose(new Laptop(16 * GIB), 600, 20).shape().lora()).isFalse();
         assertThat(rule.choose(new Laptop(4 * GIB), 600, 20).shape().lora()).isTrue();
-        assertThatThrownBy(() -> rule.choose(new Laptop(GIB), 600, 20))
-                .hasMessageContaining("needs 2.0 GiB of memory, and this machine has 1.0 GiB");
+        assertThatThrownBy(() -> rule.choose(new Laptop(GIB / 2), 600, 20))
+                .hasMessageContaining("needs 1.0 GiB of memory, and this machine has 0.5 GiB");
     }
 
     @Test

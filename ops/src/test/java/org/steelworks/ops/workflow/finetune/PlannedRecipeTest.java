@@ -93,7 +93,7 @@ class PlannedRecipeTest {
                     random.nextBoolean() ? List.of() : List.of(data.writeValidation(folder, 2 + random.nextInt(9))),
                     Map.of(),
                     grpo ? List.of("gsm8k") : List.of(),
-                    FinetuneRule.Method.values()[random.nextInt(3)],
+                    FinetuneRule.Method.values()[random.nextInt(FinetuneRule.Method.values().length)],
                     Math.pow(1000, random.nextDouble()),
                     i % 2 == 0 ? List.of() : SETTINGS.get(random.nextInt(SETTINGS.size())));
             try {

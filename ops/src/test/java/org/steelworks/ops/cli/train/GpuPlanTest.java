@@ -1,0 +1,152 @@
+package org.steelworks.ops.cli.train;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.gpu.plan.GpuBudget;
+import org.steelworks.ops.cli.SparseModel;
+import org.steelworks.ops.cli.Steel;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.finetune.Workload;
+import org.steelworks.ops.run.plan.GpuStepTimeEstimate;
+import org.steelworks.ops.run.plan.SharedMemoryFolder;
+
+/** Tests what {@code steel plan} says about GPUs that this machine does not have. */
+class GpuPlanTest {
+    private static final long GIB = 1L << 30;
+
+    /** The parameters of Llama 3.1 8B. */
+    private static final double PARAMETERS = 8.03e9;
+
+    @TempDir
+    private Path folder;
+
+    @BeforeEach
+    void writeProject() throws IOException {
+        SparseModel.write(folder.resolve("model"), SparseModel.LLAMA_8B);
+        Files.writeString(
+                folder.resolve("rows.jsonl"),
+                ("{\"prompt\": \"" + "q".repeat(100) + "\", \"answer\": \"" + "1".repeat(880) + "\"}\n").repeat(4));
+    }
+
+    private Path recipe(String kind, String sections) throws IOException {
+        return Files.writeString(
+                folder.resolve("recipe.yaml"),
+                """
+                kind: %s
+                model: {init: model}
+                data: {train: [{path: rows.jsonl}], template: plain}
+                train: {device: cuda, precision: bf16-mixed, steps: 10, global_batch: 32, micro_batch: 4}
+                %s
+                """
+                        .formatted(kind, sections));
+    }
+
+    @Test
+    void shouldGiveTheIdleShareWithWhatLowersItAndCountSharedMemoryOnce() throws IOException {
+        Path recipe = recipe("sft", "");
+
+        JsonNode plan = Steel.json("plan", recipe, "--workers=8", "--gpu-memory=80", "--json");
+
+        double share = plan.requiredAt("/gpu_idle/share").asDouble();
+        assertThat(share).isBetween(0.75, 0.95);
+        assertThat(plan.requiredAt("/gpu_idle/changes").findValues("idle_share"))
+                .isNotEmpty()
+                .allMatch(lower -> lower.asDouble() < share)
+                .anyMatch(lower -> lower.asDouble() <= share / 2);
+        long worker = plan.requiredAt("/memory_per_worker/total").asLong();
+        long received = plan.requiredAt("/memory_per_worker/inbox").asLong();
+        assertThat(plan.requiredAt("/machine/memory_bytes").asLong()).isEqualTo(8 * (worker - received));
+        // Eight gradients in fp32.
+        assertThat(plan.requiredAt("/machine/shared_memory_bytes").asDouble()).isGreaterThan(8 * 4 * PARAMETERS);
+        assertThat(Steel.ok("plan", recipe, "--workers=8", "--gpu-memory=80"))
+                .contains("GPUs idle", "train.reduce_dtype=bf16", "train.global_batch=", "shared memory");
+    }
+
+    @Test
+    void shouldFindTwoOfEightGpusFastestForFullTrainingAndAllForLora() throws IOException {
+        for (int rank : new int[] {0, 16}) {
+            Path recipe = recipe("sft", "lora: {rank: " + rank + "}");
+            int fastest = Stream.of(1, 2, 4, 8)
+                    .min(Comparator.comparingDouble(workers -> {
+                        List<String> settings = List.of(
+                                "train.reduce_dtype=bf16",
+                                "data.sequence_length=1024",
+                                "train.accumulate=" + 8 / workers);
+                        RunSpec.Training run = RunRecipes.reader()
+                                .read(recipe, new Overrides(settings, Map.of()))
+                                .training();
+                        return new GpuStepTimeEstimate(run, Workload.full(run), new GpuBudget(90, 80 * GIB, 80 * GIB))
+                                .stepSeconds(workers, 8);
+                    }))
+                    .orElseThrow();
+
+            assertThat(fastest).isEqualTo(rank == 0 ? 2 : 8);
+        }
+    }
+
+    @Test
+    void shouldRefuseARolloutBatchThatDoesNotFitWithOneThatDoes() throws IOException {
+        Path recipe = recipe(
+                "grpo",
+                "lora: {rank: 16}\ngrpo: {completions: 8, prompt_tokens: 128, new_tokens: 384, reward: {name: gsm8k}}");
+        Object[] plan = {
+            "plan",
+            recipe,
+            "--workers=1",
+            "--gpu-memory=40",
+            "--set=train.micro_batch=64",
+            "--set=train.global_batch=64"
+        };
+
+        assertThat(Steel.expectFailure(plan))
+                .contains(
+                        "does not fit: with a rollout batch of 512 answers",
+                        "train.micro_batch=32",
+                        "for a rollout batch of 256");
+        plan[4] = "--set=train.micro_batch=32";
+        Steel.ok(plan);
+    }
+
+    @Test
+    void shouldAdviseFourBitsIfNothingElseFits() throws IOException {
+        Path recipe = recipe("sft", "lora: {rank: 16}");
+        Object[] plan = {
+            "plan",
+            recipe,
+            "--workers=1",
+            "--gpu-memory=12",
+            "--set=train.micro_batch=1",
+            "--set=train.recompute_layers=32",
+            "--set=lora.base=unquantized"
+        };
+
+        assertThat(Steel.expectFailure(plan)).contains("lora.base=nf4");
+        plan[6] = "--set=lora.base=nf4";
+        Steel.ok(plan);
+    }
+
+    @Test
+    void shouldWarnOfTooLittleSharedMemory() {
+        Path shm = Path.of("/dev/shm");
+
+        assertThat(new SharedMemoryFolder(shm, true, 2 * GIB).warning(8, 29 * GIB))
+                .hasValueSatisfying(
+                        warning -> assertThat(warning).contains("29.00 GiB", "2.00 GiB free", "--shm-size"));
+        assertThat(new SharedMemoryFolder(shm, true, 29 * GIB).warning(8, 29 * GIB))
+                .isEmpty();
+        assertThat(new SharedMemoryFolder(shm, false, 0).warning(8, 29 * GIB)).isEmpty();
+    }
+}
