@@ -8,7 +8,7 @@ grpo: {completions: 8, prompt_tokens: 384, new_tokens: 1024, temperature: 1.0, c
 train:
   epochs: 10
   global_batch: 128
-  micro_batch: 1
+  micro_batch: 16
   precision: bf16-mixed
   validate_every: 50
   optimizer: {lr: 1.0e-6, betas: [0.9, 0.999], weight_decay: 0.01, grad_clip: 1.0}

@@ -31,7 +31,7 @@ control:
   resources:
     requests: {cpu: "1", memory: 4Gi}
     limits: {memory: 4Gi}
-  # The size of /dev/shm.
+  # The size of /dev/shm. For a pod with several GPUs, use the shared memory that steel plan prints.
   sharedMemory: 2Gi
   # Settings of the node (HOCON), as for steel node --config.
   settings: ""

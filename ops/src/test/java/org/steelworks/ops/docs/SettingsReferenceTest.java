@@ -35,6 +35,9 @@ class SettingsReferenceTest {
                 "`STEEL_CUDA_DIR`",
                 "The folder of `steel gpu install` (default: `steelworks/cuda` in `XDG_DATA_HOME` or `~/.local/share`)");
         page.row("`STEEL_TORCH_INDEX_URL`", "A mirror of PyTorch's own package index, for `steel gpu install`");
+        page.row(
+                "`STEEL_GPU_PINNING`, `STEEL_GPU_BINDING`",
+                "[Pinned memory, and the CPUs of GPU workers](gpu.md#idle-gpus)");
         page.row("`STEEL_JAVA_HOME`, `STEEL_JVM_FLAGS`", "The Java installation, and additional JVM flags");
         page.row("`HF_HOME`, `HF_TOKEN` and others", "[Model downloads](hub.md#settings)");
         for (String module : List.of("cluster-core", "ops/node", "ops/run")) {

@@ -181,7 +181,11 @@ class GuideRecipesSystemTest {
         String shortRollouts = IntStream.rangeClosed(3, 6)
                 .boxed()
                 .flatMap(stage -> Stream.of(
-                                "train.epochs=0", "train.steps=1", "train.global_batch=1", "grpo.new_tokens=16")
+                                "train.epochs=0",
+                                "train.steps=1",
+                                "train.global_batch=1",
+                                "train.micro_batch=1",
+                                "grpo.new_tokens=16")
                         .map(setting -> " --set stages." + stage + "." + setting))
                 .collect(Collectors.joining());
 
