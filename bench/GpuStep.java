@@ -114,7 +114,11 @@ final class GpuStep {
         RunSetup small = new RunSetup(
                 new RunId("count"),
                 ModelConfigReader.read(folder.resolve("small.json")),
-                spec.train().withKernels(Kernels.STOCK).withSteps(Integer.MAX_VALUE),
+                spec.train()
+                        .withMicroBatching(
+                                spec.train().precision(), spec.train().microBatch(), 0)
+                        .withKernels(Kernels.STOCK)
+                        .withSteps(Integer.MAX_VALUE),
                 16,
                 "",
                 "",

@@ -264,7 +264,8 @@ def step(counts: Json, host: dict[str, dict[str, float]], rate: Rates) -> Json:
 def count_steelworks(folder: Path, classes: str, recipe: Path, settings: list[str]) -> Json:
     sources = [str(BENCH / name) for name in ("GpuStep.java", "HostPasses.java", "RolloutCount.java")]
     run(["javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", classes, "-d", str(folder), *sources])
-    opens = [f"--add-opens=java.base/{name}=ALL-UNNAMED" for name in ("jdk.internal.misc", "java.nio", "sun.nio.ch")]
+    packages = ("jdk.internal.misc", "jdk.internal.module", "java.nio", "sun.nio.ch")
+    opens = [f"--add-opens=java.base/{name}=ALL-UNNAMED" for name in packages]
     java = ["java", "-XX:+UseSerialGC", "-Xmx1g", "-XX:MaxDirectMemorySize=1t", *opens]
     run([*java, "-cp", f"{folder}:{classes}", "GpuStep", str(folder), str(recipe), *settings])
     return json.loads((folder / "counts.json").read_text())
