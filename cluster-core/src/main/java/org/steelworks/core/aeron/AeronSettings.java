@@ -1,6 +1,7 @@
 package org.steelworks.core.aeron;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import java.nio.file.Path;
 import java.util.Locale;
 import org.agrona.concurrent.IdleStrategy;
@@ -98,6 +99,11 @@ public record AeronSettings(
         SHARED,
         /** One thread each for control, sending and receiving. */
         DEDICATED
+    }
+
+    /** Returns the settings of a command, which has no node's file. */
+    public static AeronSettings ofProcess() {
+        return from(ConfigFactory.load());
     }
 
     /** Reads {@code steel.aeron}. */

@@ -78,7 +78,7 @@ public record ExchangeBench(int mebibytes, int members, int rounds) {
 
     /** Starts the media driver and the worker processes, and waits for them to finish. */
     Sample run(Path folder) throws IOException {
-        AeronSettings aeron = ExchangeSettings.aeron();
+        AeronSettings aeron = AeronSettings.ofProcess();
         try (MediaDriverOwner driver =
                 MediaDriverOwner.start(aeron, "bench", StreamPlan.sharedMemoryBytes(members, 0, aeron))) {
             return sample(runMembers(

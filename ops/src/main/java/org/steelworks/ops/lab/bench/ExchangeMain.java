@@ -30,7 +30,7 @@ public final class ExchangeMain {
                 inboxes,
                 ModelConfigReader.read(config.path("model").toString(), "the exchange's model"),
                 1);
-        AeronSettings aeron = ExchangeSettings.aeron();
+        AeronSettings aeron = AeronSettings.ofProcess();
         String sharedDriverFolder = config.path("driver").asText();
         try (MediaDriverOwner privateDriver = sharedDriverFolder.isEmpty() ? startMachine(aeron, settings) : null;
                 ExchangeProbe probe = new ExchangeProbe(

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import org.steelworks.core.aeron.AeronSettings;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.generation.RankPlan;
 import org.steelworks.core.model.HostPlan;
@@ -23,7 +24,6 @@ import org.steelworks.gpu.plan.ThroughputPlan;
 import org.steelworks.gpu.plan.TrafficPlan;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.ops.lab.LinkRate;
-import org.steelworks.ops.lab.bench.ExchangeSettings;
 import org.steelworks.ops.platform.machine.MachineFacts;
 import org.steelworks.ops.run.data.SourceEpochs;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
@@ -261,7 +261,7 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
 
     private NetworkPlan measureNetwork() throws IOException {
         int cores = Runtime.getRuntime().availableProcessors();
-        int threads = layout.workersPerMachine() * ExchangeSettings.aeron().tcpThreadsFor(cores);
+        int threads = layout.workersPerMachine() * AeronSettings.ofProcess().tcpThreadsFor(cores);
         return new NetworkPlan(link.bytesPerSecond(), TransportProbe.cpuSecondsPerByte(), Math.min(cores, threads));
     }
 

@@ -1,6 +1,5 @@
 package org.steelworks.ops.run.plan;
 
-import com.typesafe.config.ConfigFactory;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.steelworks.core.aeron.AeronSettings;
@@ -13,7 +12,7 @@ import org.steelworks.gpu.plan.GpuBudget;
  */
 public record SharedMemoryFolder(Path path, boolean enabled, long freeBytes) {
     public static SharedMemoryFolder ofThisMachine() {
-        AeronSettings settings = AeronSettings.from(ConfigFactory.load());
+        AeronSettings settings = AeronSettings.ofProcess();
         return new SharedMemoryFolder(
                 settings.folder(),
                 settings.shareMemory(),
