@@ -331,13 +331,6 @@ public final class LeafComputation implements AutoCloseable {
         }
 
         private void compute(int leaf, DeviceVectors gradient, boolean writesHost, IntConsumer onSectionComplete) {
-            IntConsumer beforeForward = section -> {
-                listener.beforeForward(section);
-                // The backward pass starts in the last section.
-                if (writesHost && section == sections - 1) {
-                    listener.beforeHostGradients();
-                }
-            };
             int[] leafTokens = tokens.apply(leaf);
             int microBatchTokens = train.microBatch() * setup.sampleLength();
             double lossScale = loss.microBatchScale(train.accumulate());
@@ -347,6 +340,16 @@ public final class LeafComputation implements AutoCloseable {
             for (int i = 0; i < train.accumulate(); i++) {
                 int[] microBatchSamples =
                         Arrays.copyOfRange(leafTokens, i * microBatchTokens, (i + 1) * microBatchTokens);
+                boolean last = i == train.accumulate() - 1;
+                // A GPU accumulates in its own memory.
+                boolean reachesHost = writesHost && (last || gradient.host() != null);
+                IntConsumer beforeForward = section -> {
+                    listener.beforeForward(section);
+                    // The backward pass starts in the last section.
+                    if (reachesHost && section == sections - 1) {
+                        listener.beforeHostGradients();
+                    }
+                };
                 MicroBatchLoss result = microBatch(
                         leafWork,
                         (step - 1) * train.globalBatch()
@@ -354,8 +357,7 @@ public final class LeafComputation implements AutoCloseable {
                                 + (long) i * train.microBatch(),
                         microBatchSamples,
                         new GradientTarget(gradient, i > 0, lossScale),
-                        new SectionHooks(
-                                beforeForward, i == train.accumulate() - 1 ? onSectionComplete : section -> {}),
+                        new SectionHooks(beforeForward, last ? onSectionComplete : section -> {}),
                         cancelled);
                 metrics = metrics.length == 0 ? result.metricSums().clone() : addInPlace(metrics, result.metricSums());
                 sum += result.value();

@@ -108,6 +108,7 @@ class CudaSharedRunSystemTest {
                   steps: %d
                   global_batch: 6
                   micro_batch: 1
+                  accumulate: 2
                   precision: bf16-mixed
                   reduce_dtype: bf16
                   validate_every: 2

@@ -68,8 +68,11 @@ class CudaStepCountSystemTest {
     void shouldCountTheHostsBytesOfFineTuningAsThePlanDoes(@TempDir Path folder) throws Exception {
         Path recipe = recipe(folder, "kind: dpo\ndata: {train: [{path: rows}], sequence_length: 256}");
 
-        JsonNode step = count(folder, "--recipe=" + recipe);
+        JsonNode step = count(folder, "--recipe=" + recipe, "--set=train.global_batch=16", "--set=train.accumulate=2");
 
+        assertThat(step.requiredAt("/hidden_seconds/replica_update").asDouble())
+                .as("a leaf's first micro-batch runs beside the update of the replicas")
+                .isPositive();
         RunSpec.Training run =
                 RunRecipes.reader().read(recipe, Overrides.none()).training();
         HostPlan plan = WorkerNeeds.hostPlan(run, 2, 2, 0);

@@ -71,9 +71,7 @@ class TeacherSystemTest {
         assertThat(summary.at("/distill/weight").asDouble()).isEqualTo(0.1);
         assertThat(summary.path("answers").findValuesAsText("teacher")).hasSize(9);
         assertThat(given.out()).containsPattern("before +after +teacher").contains("The teacher is worse than the");
-        assertThat(finetune("given", student, uniform, answers, options)
-                        .out())
-                .isEqualTo(given.out());
+        assertThat(finetune("given", student, uniform, answers, options).out()).isEqualTo(given.out());
 
         Path prompts = TeacherPlanTest.writePrompts(folder.resolve("prompts.csv"), "prompt", "Parcel # came");
         CliRun sampled = finetune(
