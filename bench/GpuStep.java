@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -42,6 +43,7 @@ import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.plan.OverlapRule;
 import org.steelworks.gpu.state.StateSource;
 import org.steelworks.gpu.tensor.DeviceMissingException;
@@ -63,6 +65,9 @@ final class GpuStep {
 
     /** The calls whose fastest gives the host's time. */
     private static final int TIMED_CALLS = 5;
+
+    /** No further call is timed after this long. */
+    private static final long TIMING_NS = 20_000_000_000L;
 
     /** The stand-in reads no weights, so they stay zero. */
     private static final StateSource ZEROS = new StateSource() {
@@ -177,7 +182,7 @@ final class GpuStep {
         List<String> options = new ArrayList<>(List.of(more));
         Map<String, Object> counts = new HashMap<>();
         if (spec.kind().hasRewards()) {
-            counts.put("rollouts", RolloutCount.of(newRun(spec), ZEROS, work -> count(work, work)));
+            counts.put("rollouts", RolloutCount.of(newRun(spec), ZEROS, work -> count(work, work, System::nanoTime)));
             // The copies and sums of a step do not depend on the size of its micro-batches.
             options.addAll(List.of(
                     "grpo.new_tokens=1",
@@ -227,12 +232,13 @@ final class GpuStep {
                         RunDevice.open(host, setup, ZEROS, new OverlaidBuffers(folder), RolloutCount.rewards())) {
             device.reserve();
             UpdateDeadline deadline = new UpdateDeadline();
-            Runnable uncounted = () -> device.compute(1, range, leaf -> tokens, () -> false, RootListener.NONE);
+            CopyClock copies = new CopyClock();
+            Runnable uncounted = () -> device.compute(1, range, leaf -> tokens, () -> false, copies);
             Runnable counted = () -> {
                 device.invalidateWeights();
                 device.compute(1, range, leaf -> tokens, () -> false, deadline);
             };
-            Map<String, Object> counts = count(uncounted, counted);
+            Map<String, Object> counts = count(uncounted, counted, () -> System.nanoTime() - copies.totalNs);
             counts.put("kernels", device.fingerprint().kernelSet().key());
             counts.put("micro_batches_beside_update", Math.max(0, deadline.started / passesPerMicroBatch(setup) - 1));
             return counts;
@@ -258,12 +264,13 @@ final class GpuStep {
     }
 
     /** Times some work on the host, and then counts it. The first call also allocates memory and prepares kernels. */
-    private static Map<String, Object> count(Runnable timed, Runnable counted) {
+    private static Map<String, Object> count(Runnable timed, Runnable counted, LongSupplier clockNs) {
         double seconds = Double.POSITIVE_INFINITY;
-        for (int call = 0; call < TIMED_CALLS; call++) {
-            long startNs = System.nanoTime();
+        long endNs = System.nanoTime() + TIMING_NS;
+        for (int call = 0; call < TIMED_CALLS && System.nanoTime() < endNs; call++) {
+            long startNs = clockNs.getAsLong();
             timed.run();
-            seconds = Math.min(seconds, (System.nanoTime() - startNs) / 1e9);
+            seconds = Math.min(seconds, (clockNs.getAsLong() - startNs) / 1e9);
         }
         NativeLibrary standIn = NativeLibrary.getInstance("libcuda.so.1");
         NativeLibrary traffic = NativeLibrary.getInstance("traffic");
@@ -273,6 +280,22 @@ final class GpuStep {
         traffic.getFunction("stop_counting_traffic").invokeVoid(new Object[0]);
         String report = standIn.getFunction("stand_in_report").invokeString(new Object[0], false);
         return new HashMap<>(Map.of("report", report, "host_seconds", seconds));
+    }
+
+    /** Times the copies of gradients to the host, which the stand-in makes itself. They are no launches. */
+    private static final class CopyClock implements RootListener {
+        private long startNs;
+        private long totalNs;
+
+        @Override
+        public void onLeafGradient(DeviceVectors gradient, int section) {
+            startNs = System.nanoTime();
+        }
+
+        @Override
+        public void onRoot(LeafTree.Node root, int section) {
+            totalNs += System.nanoTime() - startNs;
+        }
     }
 
     /** Counts the micro-batches that start before a worker would wait for the end of its update. */
