@@ -14,12 +14,14 @@ import json
 import multiprocessing
 import os
 import random
+import re
 import resource
 import statistics
 import subprocess
 import tempfile
 import time
 from concurrent.futures import ProcessPoolExecutor
+from contextlib import suppress
 from itertools import pairwise
 from pathlib import Path
 from typing import Any
@@ -47,6 +49,17 @@ def chats(count: int) -> list[list[Json]]:
     ]
 
 
+def children_peak_kib(pid: int) -> int:
+    """The largest peak among a process's children. getrusage misses a worker that its node does not wait for."""
+    peaks = [0]
+    # A thread or a child may end while it is read.
+    with suppress(OSError):
+        for task in Path(f"/proc/{pid}/task").iterdir():
+            for child in (task / "children").read_text().split():
+                peaks += map(int, re.findall(r"VmHWM:\s*(\d+)", Path(f"/proc/{child}/status").read_text()))
+    return max(peaks)
+
+
 def steel(a: argparse.Namespace, on_policy: bool) -> Json:
     micro_batch = BATCH if on_policy else BATCH // 2
     sampling = {"on_policy": 1, "beta": 1, "new_tokens": NEW_TOKENS} if on_policy else {}
@@ -70,11 +83,17 @@ def steel(a: argparse.Namespace, on_policy: bool) -> Json:
         (folder / "chats.jsonl").write_text("".join(rows), encoding="utf-8")
         (folder / "recipe.yaml").write_text(json.dumps(recipe), encoding="utf-8")
         command = [a.steel, "train", "recipe.yaml", "--dir=run", "--workers=1", f"--threads={os.cpu_count()}"]
-        subprocess.run(command, check=True, cwd=folder, stdout=subprocess.DEVNULL)
+        peak_kib = 0
+        with subprocess.Popen(command, cwd=folder, stdout=subprocess.DEVNULL) as node:
+            while node.poll() is None:
+                peak_kib = max(peak_kib, children_peak_kib(node.pid))
+                time.sleep(0.5)
+        if node.returncode != 0:
+            raise subprocess.CalledProcessError(node.returncode, command)
         steps = [json.loads(line) for line in (folder / "run/metrics.jsonl").read_text(encoding="utf-8").splitlines()]
     return {
         "seconds": statistics.mean(step["seconds"] for step in steps[1:]),
-        "peak_mib": resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss >> 10,
+        "peak_mib": peak_kib >> 10,
         "trained_tokens": statistics.mean(step["learnt_tokens"] for step in steps[1:]),
     }
 
