@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import org.agrona.BufferUtil;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.tensor.SharedReadOnlyBuffer;
@@ -121,8 +122,13 @@ final class CommonFiles {
     private static void fill(FileChannel channel, long bytes, SharedReadOnlyBuffer.Filler filler) throws IOException {
         channel.truncate(0);
         SharedMemory.preallocate(channel, size(bytes));
-        filler.fill(channel.map(FileChannel.MapMode.READ_WRITE, SharedFiles.HEADER_BYTES, bytes)
-                .order(ByteOrder.LITTLE_ENDIAN));
+        MappedByteBuffer writable = channel.map(FileChannel.MapMode.READ_WRITE, SharedFiles.HEADER_BYTES, bytes);
+        try {
+            filler.fill(writable.order(ByteOrder.LITTLE_ENDIAN));
+        } finally {
+            // A second mapping would count every page twice in the process's resident size, until a garbage collection.
+            BufferUtil.free(writable);
+        }
         writeState(channel, READY);
     }
 

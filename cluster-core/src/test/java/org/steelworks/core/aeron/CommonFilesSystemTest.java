@@ -3,7 +3,9 @@ package org.steelworks.core.aeron;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,6 +85,20 @@ class CommonFilesSystemTest {
             fillCount[0]++;
             SharedBufferProcess.fill(bytes);
         });
+    }
+
+    @Test
+    void processThatFillsAFileMapsItOnlyOnce() throws Exception {
+        // The reference keeps a garbage collection from removing the mapping.
+        List<ByteBuffer> filled = new ArrayList<>();
+
+        try (SharedReadOnlyBuffer buffer = new CommonFiles(folder).map("once", 4096, filled::add)) {
+            assertThat(Files.readAllLines(Path.of("/proc/self/maps")))
+                    .filteredOn(
+                            line -> line.endsWith(folder.resolve("common-once").toString()))
+                    .hasSize(1);
+            assertThat(filled).hasSize(1);
+        }
     }
 
     @Test

@@ -14,7 +14,10 @@ public interface SharedReadOnlyBuffer extends AutoCloseable {
     /** Writes the initial content. */
     @FunctionalInterface
     interface Filler {
-        /** @param buffer a zeroed buffer with the guarantees of {@link AlignedBuffers#allocate(long)} */
+        /**
+         * @param buffer a zeroed buffer with the guarantees of {@link AlignedBuffers#allocate(long)}. It is valid only
+         *     during the call
+         */
         void fill(ByteBuffer buffer) throws IOException;
     }
 
