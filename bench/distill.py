@@ -75,6 +75,8 @@ def steel(a: argparse.Namespace, on_policy: bool) -> Json:
             "accumulate": BATCH // micro_batch,
             "precision": "fp32",
             "optimizer": {"lr": 1e-6},
+            # A first step without an update would leave the student in bf16 values, which decode faster.
+            "schedule": {"warmup_steps": 0},
         },
     }
     with tempfile.TemporaryDirectory() as name:

@@ -13,6 +13,7 @@ import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.model.LoraAdapter;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.RewardFunction.Answer;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Decoder;
@@ -132,11 +133,13 @@ final class Rollouts implements AutoCloseable {
     private void pack(DeviceVectors weights) throws IOException {
         FlatVectors base = weights.base().host();
         if (packed == null) {
-            PackedWeights newPacked = new PackedWeights(base.table(), false);
-            newPacked.fill(PackedWeights.Source.of(base));
+            boolean trainedInFp32 = !weights.isAdapter() && setup.train().precision() == TrainSpec.Precision.FP32;
+            PackedWeights newPacked =
+                    trainedInFp32 ? PackedWeights.inFp32(base.table()) : new PackedWeights(base.table(), false);
+            newPacked.fill(base, threads);
             packed = newPacked;
         } else if (!weights.isAdapter()) {
-            packed.fill(PackedWeights.Source.of(base));
+            packed.fill(base, threads);
         }
         if (weights.isAdapter()) {
             LoraAdapter adapter =

@@ -38,6 +38,11 @@ final class PackedMatrix {
         return (outFeatures + Kernels.PANEL - 1) / Kernels.PANEL * Kernels.PANEL;
     }
 
+    /** Chooses fp32 before the first {@link #fill}. */
+    void preferFp32() {
+        format = WeightFormat.FP32;
+    }
+
     WeightFormat format() {
         return format;
     }

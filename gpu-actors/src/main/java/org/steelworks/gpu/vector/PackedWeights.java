@@ -1,12 +1,14 @@
 package org.steelworks.gpu.vector;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
@@ -73,6 +75,13 @@ public final class PackedWeights {
         }
     }
 
+    /** Creates weights in fp32, for values that an update will make too precise for bf16. */
+    public static PackedWeights inFp32(ParameterTable table) {
+        PackedWeights weights = new PackedWeights(table, false);
+        weights.matrices.values().forEach(PackedMatrix::preferFp32);
+        return weights;
+    }
+
     /** Returns whether the CPU decoder can run this model, which requires a gated MLP and a CPU with FMA. */
     public static boolean supports(ModelSpec spec) {
         return spec.feedForward().isSwiGlu() && KernelChoice.hasFma();
@@ -90,41 +99,78 @@ public final class PackedWeights {
 
     /** Reads every weight once, in the table's order. A later call reuses the memory. */
     public void fill(Source source) throws IOException {
-        int scratchLength = Math.max(
-                Kernels.PANEL
-                        * matrices.values().stream()
-                                .mapToInt(matrix -> matrix.inFeatures)
+        beginFill();
+        Scratch scratch = new Scratch();
+        for (Parameter parameter : table.parameters()) {
+            fill(parameter, source, scratch);
+        }
+        endFill();
+    }
+
+    /** Like {@link #fill(Source)}, for weights in memory. The threads pack different parameters. */
+    public void fill(FlatVectors weights, int threads) {
+        beginFill();
+        Source source = Source.of(weights);
+        List<Scratch> scratches = Stream.generate(Scratch::new).limit(threads).toList();
+        List<Parameter> parameters = table.parameters();
+        try (ComputeThreads packers = new ComputeThreads(threads)) {
+            packers.run(parameters.size(), (index, thread) -> {
+                try {
+                    fill(parameters.get(index), source, scratches.get(thread));
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            });
+        }
+        endFill();
+    }
+
+    /** One thread's memory for a panel or a vector. */
+    private final class Scratch {
+        private final float[] rows = new float
+                [Math.max(
+                        Kernels.PANEL
+                                * matrices.values().stream()
+                                        .mapToInt(matrix -> matrix.inFeatures)
+                                        .max()
+                                        .orElse(0),
+                        vectors.values().stream()
+                                .mapToInt(vector -> vector.length)
                                 .max()
-                                .orElse(0),
-                vectors.values().stream()
-                        .mapToInt(vector -> vector.length)
-                        .max()
-                        .orElse(0));
-        ByteBuffer bytes = ByteBuffer.allocate(scratchLength * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        float[] rows = new float[scratchLength];
+                                .orElse(0))];
+        private final ByteBuffer bytes =
+                ByteBuffer.allocate(rows.length * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+    }
+
+    /** Starts the warm-up of the kernels, which runs while the weights are read. */
+    private void beginFill() {
         KernelChoice.current(WeightFormat.FP32);
         if (PagedCache.hasStates(spec())) {
             KernelChoice.currentForStates();
         }
-        for (Parameter parameter : table.parameters()) {
-            PackedMatrix matrix = matrices.get(parameter.name());
-            int width = matrix == null ? (int) parameter.length() : matrix.inFeatures;
-            PackedMatrix.RowReader reader = (first, count, into) -> {
-                source.read(parameter, (long) first * width, bytes.clear().limit(count * width * Float.BYTES));
-                bytes.clear().asFloatBuffer().get(into, 0, count * width);
-            };
-            if (parameter.shape().rank() == 3) {
-                reader.read(0, 1, rows);
-                transposeTaps(rows, (int) parameter.shape().extent(0), vectors.get(parameter.name()));
-            } else if (matrix == null) {
-                reader.read(0, 1, vectors.get(parameter.name()));
-            } else {
-                matrix.fill(reader, rows);
-                DeviceProgress.advance();
-                // the warm-up runs while the other weights are read
-                KernelChoice.current(matrix.format());
-            }
+    }
+
+    private void fill(Parameter parameter, Source source, Scratch scratch) throws IOException {
+        PackedMatrix matrix = matrices.get(parameter.name());
+        int width = matrix == null ? (int) parameter.length() : matrix.inFeatures;
+        ByteBuffer bytes = scratch.bytes;
+        PackedMatrix.RowReader reader = (first, count, into) -> {
+            source.read(parameter, (long) first * width, bytes.clear().limit(count * width * Float.BYTES));
+            bytes.clear().asFloatBuffer().get(into, 0, count * width);
+        };
+        if (parameter.shape().rank() == 3) {
+            reader.read(0, 1, scratch.rows);
+            transposeTaps(scratch.rows, (int) parameter.shape().extent(0), vectors.get(parameter.name()));
+        } else if (matrix == null) {
+            reader.read(0, 1, vectors.get(parameter.name()));
+        } else {
+            matrix.fill(reader, scratch.rows);
+            DeviceProgress.advance();
+            KernelChoice.current(matrix.format());
         }
+    }
+
+    private void endFill() {
         if (table.elements() > SMALL_MODEL_PARAMETERS) {
             awaitVectorKernels();
         }
