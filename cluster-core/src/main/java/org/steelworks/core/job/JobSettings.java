@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import org.steelworks.core.database.Database;
 import org.steelworks.core.schedule.Policy;
 import org.steelworks.core.spec.Keyed;
 
@@ -34,57 +35,6 @@ public record JobSettings(
         int maxRunRestarts,
         Duration restartBackoff) {
     public static final String POLICY = "steel.jobs.policy";
-
-    /** With H2's default file system, a thread that is interrupted during a flush closes the database for all others. */
-    private static final String UNINTERRUPTIBLE = "async:";
-
-    /**
-     * A JDBC database.
-     *
-     * @param kind determines the driver and schema
-     * @param url the JDBC URL
-     * @param password may be empty
-     */
-    public record Database(Kind kind, String url, String user, String password, int connections) {
-        /** The supported databases. */
-        public enum Kind {
-            H2("org.h2.Driver", "slick.jdbc.H2Profile$", "schema/h2/h2-create-schema.sql"),
-            POSTGRESQL(
-                    "org.postgresql.Driver",
-                    "slick.jdbc.PostgresProfile$",
-                    "schema/postgres/postgres-create-schema.sql");
-
-            private final String driver;
-            private final String profile;
-            private final String schema;
-
-            Kind(String driver, String profile, String schema) {
-                this.driver = driver;
-                this.profile = profile;
-                this.schema = schema;
-            }
-
-            String schema() {
-                return schema;
-            }
-        }
-
-        /** Whether several nodes can use it. */
-        public boolean shared() {
-            return kind == Kind.POSTGRESQL || url.startsWith("jdbc:h2:tcp:") || url.startsWith("jdbc:h2:ssl:");
-        }
-
-        /** Returns the URL without credentials or options, which may contain a password. */
-        public String redactedUrl() {
-            return DatabaseErrorText.redact(url)
-                    .replace(":file:" + JournalReserve.SCHEME + ":" + UNINTERRUPTIBLE, ":file:");
-        }
-
-        @Override
-        public String toString() {
-            return kind + " " + redactedUrl() + " as '" + user + "'";
-        }
-    }
 
     /**
      * Reads {@code steel.jobs}.
@@ -145,13 +95,7 @@ public record JobSettings(
             throw new IllegalArgumentException("steel.jobs.database.url is empty, PostgreSQL needs one such as"
                     + " jdbc:postgresql://host:5432/steel");
         }
-        // With WRITE_DELAY=0, a commit returns only after its write, which JournalReserve flushes to the disk.
-        String effective = url.isEmpty()
-                ? "jdbc:h2:file:"
-                        + JournalReserve.protect(UNINTERRUPTIBLE
-                                + nodeDir.resolve("journal").toAbsolutePath().normalize())
-                        + ";DATABASE_TO_UPPER=false;WRITE_DELAY=0;DB_CLOSE_ON_EXIT=FALSE"
-                : url;
+        String effective = url.isEmpty() ? Database.h2Url(nodeDir.resolve("journal")) : url;
         return new Database(
                 kind, effective, config.getString("user"), password(config), atLeastOne(config, "connections"));
     }
@@ -186,8 +130,8 @@ public record JobSettings(
         values.put("jdbc-journal.use-shared-db", "slick");
         values.put("jdbc-snapshot-store.use-shared-db", "slick");
         values.put("jdbc-read-journal.use-shared-db", "slick");
-        values.put(prefix + "profile", database.kind().profile);
-        values.put(prefix + "db.driver", database.kind().driver);
+        values.put(prefix + "profile", database.kind().profile());
+        values.put(prefix + "db.driver", database.kind().driver());
         values.put(prefix + "db.url", database.url());
         values.put(prefix + "db.user", database.user());
         values.put(prefix + "db.password", database.password());

@@ -15,6 +15,9 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.Terminated;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.steelworks.core.database.Database;
+import org.steelworks.core.database.DatabaseErrorText;
+import org.steelworks.core.database.JournalProbe;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
@@ -76,7 +79,7 @@ final class JournalLink {
 
     private final ActorContext<JobScheduler.Command> context;
     private final TimerScheduler<JobScheduler.Command> timers;
-    private final JobSettings.Database database;
+    private final Database database;
     private final Clock clock;
     private final ActorRef<JobJournal.Reply> answers;
     private ActorRef<JobJournal.Command> journal;
@@ -103,7 +106,7 @@ final class JournalLink {
     JournalLink(
             ActorContext<JobScheduler.Command> context,
             TimerScheduler<JobScheduler.Command> timers,
-            JobSettings.Database database,
+            Database database,
             Clock clock,
             ActorRef<JobJournal.Reply> answers) {
         this.context = context;
@@ -373,7 +376,7 @@ final class JournalLink {
         return new JobAnswer.Refused(
                 JobAnswer.Cause.UNAVAILABLE,
                 message,
-                (database.kind() == JobSettings.Database.Kind.H2
+                (database.kind() == Database.Kind.H2
                                 ? "Free space on its disk"
                                 : "Start the database, or free space on its disk")
                         + ", then try again. Running jobs continue meanwhile, and repeating a request is harmless");

@@ -6,9 +6,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.database.Database;
+import org.steelworks.core.database.JournalSchema;
 import org.steelworks.core.io.Daemons;
-import org.steelworks.core.job.JobSettings;
-import org.steelworks.core.job.JournalSchema;
 
 /**
  * Opens the job journal in the background for a control node that starts while the database is down. The node still
@@ -45,7 +45,7 @@ final class DeferredJournalOpener {
      * @param isClosed whether the node has shut down
      * @param onFailure receives the cause of a permanent failure
      */
-    static void retryInBackground(JobSettings.Database database, BooleanSupplier isClosed, Consumer<String> onFailure) {
+    static void retryInBackground(Database database, BooleanSupplier isClosed, Consumer<String> onFailure) {
         Daemons.start("steel-late-journal", () -> {
             while (!isClosed.getAsBoolean()) {
                 try {

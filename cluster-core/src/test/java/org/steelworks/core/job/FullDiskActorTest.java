@@ -11,6 +11,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.database.JournalReserve;
 
 /** Tests an H2 journal whose disk is temporarily full. */
 class FullDiskActorTest {

@@ -21,6 +21,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.database.Database;
+import org.steelworks.core.database.JournalSchema;
 import org.steelworks.core.testkit.Faults;
 
 /** Tests the journal against a real PostgreSQL server, including outages. */
@@ -55,7 +57,7 @@ class PostgresSystemTest {
         return ConfigFactory.parseMap(PostgresServer.settings(url)).withFallback(ConfigFactory.load());
     }
 
-    private JobSettings.Database database(String url) {
+    private Database database(String url) {
         return JobSettings.from(config(url), folder).database();
     }
 
@@ -72,7 +74,7 @@ class PostgresSystemTest {
     @Test
     void shouldCreateTheTablesOnceForNodesThatStartTogether() throws Exception {
         executeSql("CREATE DATABASE together");
-        JobSettings.Database database = database(server.url().replace("/postgres", "/together"));
+        Database database = database(server.url().replace("/postgres", "/together"));
         int nodes = 6;
         CyclicBarrier barrier = new CyclicBarrier(nodes);
         List<CompletableFuture<Void>> starts = new ArrayList<>();

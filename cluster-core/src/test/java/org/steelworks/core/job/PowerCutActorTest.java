@@ -19,6 +19,7 @@ import java.util.concurrent.FutureTask;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.database.JournalReserve;
 import org.steelworks.core.io.Disk;
 
 /** Checks that the default journal keeps what it has acknowledged, and that a lost job's folder is not used again. */

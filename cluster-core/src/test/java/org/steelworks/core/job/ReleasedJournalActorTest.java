@@ -17,6 +17,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.assertj.core.groups.Tuple;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.database.JournalSchema;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.testkit.ActorKits;
 

@@ -23,6 +23,7 @@ import org.apache.pekko.actor.typed.internal.receptionist.ReceptionistMessages;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+import org.steelworks.core.database.Database;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.protocol.SlotProtocol;
@@ -108,7 +109,7 @@ public final class SimControlNode {
         up = true;
         world.note(() -> "the control node starts");
         JobSettings settings = new JobSettings(
-                new JobSettings.Database(JobSettings.Database.Kind.H2, "jdbc:h2:mem:simulated", "", "", 1),
+                new Database(Database.Kind.H2, "jdbc:h2:mem:simulated", "", "", 1),
                 JOBS_DIR,
                 false,
                 policy,

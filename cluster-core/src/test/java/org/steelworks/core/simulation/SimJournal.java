@@ -14,8 +14,8 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.h2.store.fs.FileBaseDefault;
+import org.steelworks.core.database.JournalReserve;
 import org.steelworks.core.job.JobEvent;
-import org.steelworks.core.job.JournalReserve;
 import org.steelworks.core.run.RunEvent;
 
 /**

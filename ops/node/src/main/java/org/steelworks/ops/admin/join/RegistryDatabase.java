@@ -10,7 +10,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Properties;
-import org.steelworks.core.job.JobSettings;
+import org.steelworks.core.database.Database;
 
 /**
  * Stores the {@link Registry} as one row in the job database, which all control nodes share. Each call opens a
@@ -19,9 +19,9 @@ import org.steelworks.core.job.JobSettings;
 final class RegistryDatabase {
     private static final String DUPLICATE_KEY = "23505";
 
-    private final JobSettings.Database database;
+    private final Database database;
 
-    RegistryDatabase(JobSettings.Database database) {
+    RegistryDatabase(Database database) {
         this.database = database;
     }
 
@@ -88,7 +88,7 @@ final class RegistryDatabase {
         Properties login = new Properties();
         login.setProperty("user", database.user());
         login.setProperty("password", database.password());
-        if (database.kind() == JobSettings.Database.Kind.POSTGRESQL) {
+        if (database.kind() == Database.Kind.POSTGRESQL) {
             login.setProperty("connectTimeout", "3");
             login.setProperty("socketTimeout", "5");
         }

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.steelworks.core.job.JobSettings;
+import org.steelworks.core.database.Database;
 import org.steelworks.core.node.Dismissals;
 import org.steelworks.core.node.PeerCertificates;
 import org.steelworks.core.node.Revocations;
@@ -52,7 +52,7 @@ public final class RegistryService implements AutoCloseable {
     private long pollIntervalMs = Registrar.MIN_POLL_INTERVAL_MS;
     private int failures;
 
-    private RegistryService(JoinBundle bundle, Path folder, JobSettings.Database database, Invitation invitation)
+    private RegistryService(JoinBundle bundle, Path folder, Database database, Invitation invitation)
             throws IOException {
         this.invitation = invitation;
         this.bundle = bundle;
@@ -71,14 +71,13 @@ public final class RegistryService implements AutoCloseable {
      * @param database the job database, used on control nodes only
      * @throws IOException if this machine is revoked
      */
-    public static RegistryService start(JoinBundle bundle, Path folder, JobSettings.Database database)
-            throws IOException {
+    public static RegistryService start(JoinBundle bundle, Path folder, Database database) throws IOException {
         return start(bundle, folder, database, null);
     }
 
     /** @param invitation the invitation with which the machine enrols again if it is dismissed, or null */
-    public static RegistryService start(
-            JoinBundle bundle, Path folder, JobSettings.Database database, Invitation invitation) throws IOException {
+    public static RegistryService start(JoinBundle bundle, Path folder, Database database, Invitation invitation)
+            throws IOException {
         RegistryService service = new RegistryService(bundle, folder, database, invitation);
         service.poll();
         if (service.revoked.isDone()) {

@@ -13,7 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
-import org.steelworks.core.job.JobSettings;
+import org.steelworks.core.database.Database;
 
 /**
  * Stores the cluster's tokens in the job database, which all control nodes share. Revoked tokens remain as tombstones,
@@ -34,7 +34,7 @@ final class TokenDatabase {
         "CREATE TABLE IF NOT EXISTS steel_secrets (secret_name VARCHAR(40) PRIMARY KEY, secret VARCHAR(200) NOT NULL)"
     };
 
-    private final JobSettings.Database database;
+    private final Database database;
     private final boolean shared;
     private boolean hasTables;
 
@@ -50,7 +50,7 @@ final class TokenDatabase {
     /**
      * @param shared whether other nodes may write to the database. If so, it also stores the key for dashboard cookies.
      */
-    TokenDatabase(JobSettings.Database database, boolean shared) {
+    TokenDatabase(Database database, boolean shared) {
         this.database = database;
         this.shared = shared;
     }
@@ -154,7 +154,7 @@ final class TokenDatabase {
         Properties login = new Properties();
         login.setProperty("user", database.user());
         login.setProperty("password", database.password());
-        if (database.kind() == JobSettings.Database.Kind.POSTGRESQL) {
+        if (database.kind() == Database.Kind.POSTGRESQL) {
             login.setProperty("connectTimeout", "3");
             login.setProperty("socketTimeout", "5");
         }

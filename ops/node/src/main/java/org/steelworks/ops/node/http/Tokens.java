@@ -24,10 +24,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.database.Database;
 import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.JobOwner;
-import org.steelworks.core.job.JobSettings;
 
 /**
  * Creates, verifies and revokes API tokens. Tokens are stored as hashes and compared in constant time. At its first
@@ -124,9 +124,9 @@ public final class Tokens {
      *
      * @param node the name of this node
      */
-    public void startSyncing(JobSettings.Database settings, String node, ActorSystem<?> system) {
+    public void startSyncing(Database settings, String node, ActorSystem<?> system) {
         // An H2 file is not treated as shared: it belongs to one node, and other local users may be able to read it.
-        attachDatabase(new TokenDatabase(settings, settings.kind() != JobSettings.Database.Kind.H2));
+        attachDatabase(new TokenDatabase(settings, settings.kind() != Database.Kind.H2));
         system.scheduler()
                 .scheduleWithFixedDelay(
                         Duration.ZERO,

@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.steelworks.core.database.Database;
 import org.steelworks.core.id.WorkerId;
-import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.core.recipe.NearestName;
 import org.steelworks.ops.admin.join.BindAddress;
@@ -192,7 +192,7 @@ public final class NodeFile {
     }
 
     /** The database of the jobs, if this is a control node. */
-    public JobSettings.Database database() {
+    public Database database() {
         return settings.jobs().database();
     }
 

@@ -16,7 +16,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.core.job.JobSettings;
+import org.steelworks.core.database.Database;
 
 /** A control node's registry server, with real TLS and a real database. */
 abstract class RegistryFixture {
@@ -33,13 +33,9 @@ abstract class RegistryFixture {
 
     private final List<RegistryServer> servers = new ArrayList<>();
 
-    JobSettings.Database database() throws Exception {
-        return new JobSettings.Database(
-                JobSettings.Database.Kind.H2,
-                "jdbc:h2:file:" + dir.resolve("journal") + ";DATABASE_TO_UPPER=false",
-                "",
-                "",
-                1);
+    Database database() throws Exception {
+        return new Database(
+                Database.Kind.H2, "jdbc:h2:file:" + dir.resolve("journal") + ";DATABASE_TO_UPPER=false", "", "", 1);
     }
 
     /** Returns a control port whose registry port (control port + 100) is free. */

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
-import org.steelworks.core.job.JobSettings;
+import org.steelworks.core.database.Database;
 import org.steelworks.core.job.PostgresServer;
 
 /** Runs the scenarios of {@link RegistryTest} against PostgreSQL, the database that several control nodes share. */
@@ -36,7 +36,7 @@ class SharedRegistryTest extends RegistryTest {
     }
 
     @Override
-    JobSettings.Database database() {
-        return new JobSettings.Database(JobSettings.Database.Kind.POSTGRESQL, postgres.url(), "steel", "", 1);
+    Database database() {
+        return new Database(Database.Kind.POSTGRESQL, postgres.url(), "steel", "", 1);
     }
 }

@@ -14,7 +14,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.core.job.JobSettings;
+import org.steelworks.core.database.Database;
 import org.steelworks.core.testkit.Fuzzed;
 import org.steelworks.core.testkit.MalformedInputs;
 import org.steelworks.core.testkit.SeedExtension;
@@ -45,7 +45,7 @@ class WrongInvitationTest implements Fuzzed {
         Registrar registrar = new Registrar(
                 controlBundle,
                 authority.certificate(),
-                new RegistryDatabase(new JobSettings.Database(JobSettings.Database.Kind.H2, "jdbc:h2:mem:", "", "", 1)),
+                new RegistryDatabase(new Database(Database.Kind.H2, "jdbc:h2:mem:", "", "", 1)),
                 Map::of);
         ByteArrayOutputStream request = new ByteArrayOutputStream();
         byte[] key = Certificates.generateKeyPair().getPublic().getEncoded();

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.steelworks.core.job.JobSettings;
+import org.steelworks.core.database.Database;
 
 class ProvidedTokenTest {
     private static final String FIRST = "3f9a1c77e2b04d5896a0c3e1f7b2d648";
@@ -40,8 +40,7 @@ class ProvidedTokenTest {
     private Tokens start(ProvidedToken... provided) throws IOException {
         Tokens tokens = open(provided);
         String url = "jdbc:h2:file:" + dir.resolve("journal") + ";DATABASE_TO_UPPER=false";
-        tokens.attachDatabase(
-                new TokenDatabase(new JobSettings.Database(JobSettings.Database.Kind.H2, url, "", "", 1), false));
+        tokens.attachDatabase(new TokenDatabase(new Database(Database.Kind.H2, url, "", "", 1), false));
         tokens.sync("node-1");
         return tokens;
     }

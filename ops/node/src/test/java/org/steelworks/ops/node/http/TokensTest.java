@@ -18,8 +18,8 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.database.Database;
 import org.steelworks.core.job.JobOwner;
-import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.testkit.Faults;
 
 class TokensTest {
@@ -112,8 +112,7 @@ class TokensTest {
     void shouldShareTokensThroughTheDatabaseAndSurviveItsOutage() throws Exception {
         // An in-memory database exists only while a connection to it is open.
         String url = "jdbc:h2:mem:" + folder.getFileName() + ";DATABASE_TO_UPPER=false";
-        TokenDatabase database =
-                new TokenDatabase(new JobSettings.Database(JobSettings.Database.Kind.H2, url, "", "", 1), true);
+        TokenDatabase database = new TokenDatabase(new Database(Database.Kind.H2, url, "", "", 1), true);
         Clock clock = Clock.fixed(Instant.ofEpochMilli(5), ZoneOffset.UTC);
         Tokens firstNode = openLegacyFile("one", clock);
         Tokens secondNode = openLegacyFile("two", clock);
@@ -183,8 +182,7 @@ class TokensTest {
             Tokens firstNode = openLegacyFile("one", clock);
             Tokens secondNode = openLegacyFile("two", clock);
             for (Tokens tokens : List.of(firstNode, secondNode)) {
-                tokens.attachDatabase(new TokenDatabase(
-                        new JobSettings.Database(JobSettings.Database.Kind.H2, url, "", "", 1), true));
+                tokens.attachDatabase(new TokenDatabase(new Database(Database.Kind.H2, url, "", "", 1), true));
                 tokens.sync("node");
             }
 

@@ -20,9 +20,10 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.database.Database;
+import org.steelworks.core.database.JournalSchema;
 import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.job.JobSettings;
-import org.steelworks.core.job.JournalSchema;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.admin.join.CertificateAuthority;
 import org.steelworks.ops.node.http.Tokens;
@@ -51,8 +52,7 @@ class DurableWritesTest {
             Path node = root.resolve("cluster/node");
             Tokens.open(node, Clock.systemUTC(), new SecureRandom());
             done("token");
-            JobSettings.Database database =
-                    JobSettings.from(ConfigFactory.load(), node).database();
+            Database database = JobSettings.from(ConfigFactory.load(), node).database();
             // This connection keeps H2 from closing the file, which flushes it.
             try (Connection open = DriverManager.getConnection(database.url(), database.user(), database.password())) {
                 JournalSchema.ensure(database);

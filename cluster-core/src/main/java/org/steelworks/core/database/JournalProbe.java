@@ -1,4 +1,4 @@
-package org.steelworks.core.job;
+package org.steelworks.core.database;
 
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -13,7 +13,7 @@ import java.util.Properties;
  * also renews a lease that names the journal's owner, so that schedulers of two clusters detect each other. Blocks for
  * a few seconds at most.
  */
-final class JournalProbe {
+public final class JournalProbe {
     /** The single-row table that holds the lease. */
     static final String TABLE = "journal_keeper";
 
@@ -35,8 +35,8 @@ final class JournalProbe {
     /**
      * Whether the database can fail independently of this node. Problems with a local file show up on the next write.
      */
-    static boolean appliesTo(JobSettings.Database database) {
-        return database.kind() == JobSettings.Database.Kind.POSTGRESQL;
+    public static boolean appliesTo(Database database) {
+        return database.kind() == Database.Kind.POSTGRESQL;
     }
 
     /**
@@ -45,7 +45,7 @@ final class JournalProbe {
      * @param fence the calling scheduler's fencing number
      * @param node its address
      */
-    static String renewLease(JobSettings.Database database, long fence, String node) {
+    public static String renewLease(Database database, long fence, String node) {
         try (Connection connection = connect(database);
                 PreparedStatement statement = connection.prepareStatement(RENEW_LEASE)) {
             statement.setLong(1, fence);
@@ -57,7 +57,7 @@ final class JournalProbe {
     }
 
     /** Returns the node that holds an unexpired lease, or an empty string if there is none. */
-    static String leaseHolder(JobSettings.Database database) throws SQLException {
+    public static String leaseHolder(Database database) throws SQLException {
         try (Connection connection = connect(database);
                 Statement statement = connection.createStatement();
                 ResultSet rows = statement.executeQuery("SELECT node FROM " + TABLE + " WHERE NOT " + EXPIRED)) {
@@ -65,7 +65,7 @@ final class JournalProbe {
         }
     }
 
-    private static Connection connect(JobSettings.Database database) throws SQLException {
+    private static Connection connect(Database database) throws SQLException {
         Properties login = new Properties();
         login.put("user", database.user());
         login.put("password", database.password());

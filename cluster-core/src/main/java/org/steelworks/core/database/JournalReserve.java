@@ -1,4 +1,4 @@
-package org.steelworks.core.job;
+package org.steelworks.core.database;
 
 import java.io.File;
 import java.io.IOException;
@@ -10,6 +10,7 @@ import org.h2.engine.Constants;
 import org.h2.store.fs.FileBaseDefault;
 import org.h2.store.fs.FilePath;
 import org.h2.store.fs.FilePathWrapper;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Disk;
@@ -24,7 +25,7 @@ import org.steelworks.core.io.Futures;
  * pieces, because other writers take whatever becomes free.
  */
 public final class JournalReserve extends FilePathWrapper {
-    static final String SCHEME = "reserve";
+    public static final String SCHEME = "reserve";
 
     private static final Logger LOG = LoggerFactory.getLogger(JournalReserve.class);
     private static final int RESERVE_BYTES = 4 << 20;
@@ -32,7 +33,7 @@ public final class JournalReserve extends FilePathWrapper {
     private static final int PIECE_BYTES = 16 << 10;
 
     /** Registers the scheme with H2, and returns the name under which a database has a reserve. */
-    static String protect(String databaseName) {
+    public static String protect(String databaseName) {
         FilePath.register(new JournalReserve());
         return SCHEME + ":" + databaseName;
     }
@@ -75,7 +76,7 @@ public final class JournalReserve extends FilePathWrapper {
     private final class ReservingChannel extends FileBaseDefault {
         private final FileChannel file;
         /** Null until a write finds enough free space. */
-        private FileChannel reserve;
+        private @Nullable FileChannel reserve;
 
         ReservingChannel(FileChannel file) {
             this.file = file;

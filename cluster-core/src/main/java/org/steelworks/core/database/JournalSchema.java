@@ -1,4 +1,4 @@
-package org.steelworks.core.job;
+package org.steelworks.core.database;
 
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -8,8 +8,8 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.steelworks.core.io.Resources;
-import org.steelworks.core.job.JobSettings.Database;
 
 /**
  * Creates missing journal tables from the journal plugin's scripts. In PostgreSQL they are created atomically, in the
@@ -32,7 +32,7 @@ public final class JournalSchema {
 
     /** Thrown if the database is unreachable, which may be temporary. */
     public static final class Unavailable extends IllegalStateException {
-        Unavailable(String message, SQLException cause) {
+        Unavailable(String message, @Nullable SQLException cause) {
             super(message, cause);
         }
     }

@@ -1,4 +1,4 @@
-package org.steelworks.core.job;
+package org.steelworks.core.database;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -7,7 +7,6 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.steelworks.core.job.JobSettings.Database;
 
 class DatabaseErrorTextTest {
     /** No driver accepts these URLs, so nothing connects, and the JDBC error quotes the whole URL. */
