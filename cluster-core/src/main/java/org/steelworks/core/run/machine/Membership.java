@@ -44,6 +44,9 @@ final class Membership {
     /** Whether the registered workers have stopped and lack recorded steps that a missing member may have. */
     private boolean awaitsHolders;
 
+    /** False after a restart, until this coordinator has planned a generation. */
+    private boolean knowsTransfers;
+
     private int memberLimit = Integer.MAX_VALUE;
 
     private long changes;
@@ -313,7 +316,7 @@ final class Membership {
      * generation is being journalled.
      */
     boolean remainingWorkersHoldAllBuckets() {
-        return holdAllBuckets(holder -> !draining.containsKey(holder));
+        return holdAllBuckets(holder -> !draining.containsKey(holder), knowsTransfers);
     }
 
     /** Whether the generation has several machines, and would lose state with one of them. */
@@ -324,22 +327,24 @@ final class Membership {
         return nodes.size() > 1
                 && !nodes.stream()
                         .allMatch(node ->
-                                holdAllBuckets(holder -> !holder.worker().node().equals(node)));
+                                holdAllBuckets(holder -> !holder.worker().node().equals(node), true));
     }
 
-    private boolean holdAllBuckets(Predicate<Member> counts) {
+    /** @param countsReplicas false if only primaries count, because other holders may still be receiving their buckets */
+    private boolean holdAllBuckets(Predicate<Member> counts, boolean countsReplicas) {
         Generation generation = generations.plan().generation();
         return generation.number() == generations.number()
                 && generation.holders().stream().allMatch(holders -> Arrays.stream(holders)
                         // A restarted coordinator does not know which members are still receiving state, but a moving
                         // bucket's primary always has it.
-                        .limit(holders.length > settings.replicas() ? 1 : holders.length)
+                        .limit(!countsReplicas || holders.length > settings.replicas() ? 1 : holders.length)
                         .mapToObj(generation.members()::get)
                         .anyMatch(holder ->
                                 registered.contains(holder) && counts.test(holder) && !lackingState.contains(holder)));
     }
 
     void expectStateTransfers(Collection<Member> receivers) {
+        knowsTransfers = true;
         lackingState.clear();
         lackingState.addAll(receivers);
     }
