@@ -123,8 +123,10 @@ public final class CheckpointLocation {
      * Like {@link #find} for a run folder or a folder of checkpoints, but validates each candidate with {@code check}.
      *
      * @param check returns an error message for an unusable checkpoint, or null for a usable one
+     * @throws NewerCopy.Behind if another control node has a newer checkpoint of the run
      */
     public static SearchResult newest(Path path, Function<CheckpointFolder, String> check) throws IOException {
+        NewerCopy.requireCurrent(path);
         List<CheckpointCatalog.Listing> listings = catalog(path).list();
         Chapter currentChapter = Files.isDirectory(path.resolve(FOLDER))
                 ? StepLedgerReader.chapter(new DirectoryStore(path), "")

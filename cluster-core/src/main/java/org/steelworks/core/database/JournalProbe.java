@@ -1,12 +1,10 @@
 package org.steelworks.core.database;
 
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.Properties;
 
 /**
  * Checks the health of the journal's database, so that an outage is detected before the next job change. Each check
@@ -20,7 +18,8 @@ public final class JournalProbe {
     static final String CREATE = "CREATE TABLE IF NOT EXISTS " + TABLE
             + " (id INT PRIMARY KEY, fence BIGINT NOT NULL, node VARCHAR(255) NOT NULL, seen TIMESTAMPTZ NOT NULL)";
 
-    private static final int TIMEOUT_SECONDS = 3;
+    /** The failure of a database that is empty. */
+    public static final String NO_TABLES = "has no tables";
 
     /** The lease expiry condition. The owner renews its lease every 5 s. */
     private static final String EXPIRED = "seen < now() - interval '20 seconds'";
@@ -44,10 +43,14 @@ public final class JournalProbe {
      *
      * @param fence the calling scheduler's fencing number
      * @param node its address
+     * @param firstEvent the first of the sequence numbers up to {@code lastEvent}, which the database must have
      */
-    public static String renewLease(Database database, long fence, String node) {
-        try (Connection connection = connect(database);
+    public static String renewLease(Database database, long fence, String node, long firstEvent, long lastEvent) {
+        try (Connection connection = database.connect();
                 PreparedStatement statement = connection.prepareStatement(RENEW_LEASE)) {
+            if (!JournalRows.hasAll(connection, firstEvent, lastEvent)) {
+                return "has lost events that it had stored";
+            }
             statement.setLong(1, fence);
             statement.setString(2, node);
             return statement.executeUpdate() == 1 ? "" : "is kept by another job scheduler";
@@ -58,20 +61,29 @@ public final class JournalProbe {
 
     /** Returns the node that holds an unexpired lease, or an empty string if there is none. */
     public static String leaseHolder(Database database) throws SQLException {
-        try (Connection connection = connect(database);
+        try (Connection connection = database.connect();
                 Statement statement = connection.createStatement();
                 ResultSet rows = statement.executeQuery("SELECT node FROM " + TABLE + " WHERE NOT " + EXPIRED)) {
             return rows.next() ? rows.getString(1) : "";
         }
     }
 
-    private static Connection connect(Database database) throws SQLException {
-        Properties login = new Properties();
-        login.put("user", database.user());
-        login.put("password", database.password());
-        login.put("loginTimeout", String.valueOf(TIMEOUT_SECONDS));
-        login.put("connectTimeout", String.valueOf(TIMEOUT_SECONDS));
-        login.put("socketTimeout", String.valueOf(TIMEOUT_SECONDS));
-        return DriverManager.getConnection(database.url(), login);
+    /**
+     * Checks the database before the journal is opened. Returns a description of the failure, or an empty string.
+     *
+     * @param createTables whether missing tables are created. A restore that is in progress creates its own
+     */
+    public static String checkBeforeOpening(Database database, boolean createTables) {
+        try (Connection connection = database.connect()) {
+            if (JournalSchema.missing(connection, database).isEmpty()) {
+                return "";
+            } else if (!createTables) {
+                return NO_TABLES;
+            }
+            JournalSchema.ensure(database);
+            return "";
+        } catch (SQLException | IllegalStateException e) {
+            return "is unavailable: " + DatabaseErrorText.of(e);
+        }
     }
 }

@@ -1,13 +1,14 @@
 package org.steelworks.core.database;
 
+import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.steelworks.core.io.Resources;
 
@@ -43,8 +44,12 @@ public final class JournalSchema {
      * @throws IllegalStateException with the database and the cause, as an {@link Unavailable} if the failure may be temporary
      */
     public static void ensure(Database database) {
-        try (Connection connection =
-                DriverManager.getConnection(database.url(), database.user(), database.password())) {
+        ensure(database, Stream.ofNullable(database.nodeDir()).toList());
+    }
+
+    /** Like {@link #ensure(Database)}, and checks that these folders belong to the database's cluster. */
+    public static void ensure(Database database, List<Path> folders) {
+        try (Connection connection = database.connect(0, folders)) {
             if (missing(connection, database).isEmpty()) {
                 return;
             }
@@ -53,16 +58,20 @@ public final class JournalSchema {
             } else {
                 create(connection, database);
             }
+            ClusterId.require(connection, database, folders);
         } catch (SQLException e) {
-            String message = "The job journal " + database + " cannot be opened: " + DatabaseErrorText.of(e)
-                    + ". Check steel.jobs.database, and that no other node uses the same H2 file";
-            // A logged stack trace would show the password of a URL that the driver quotes.
-            SQLException cause = String.valueOf(e.getMessage()).contains(database.url()) ? null : e;
-            if (isTransient(e)) {
-                throw new Unavailable(message, cause);
-            }
-            throw new IllegalStateException(message, cause);
+            throw failure(database, e);
         }
+    }
+
+    private static IllegalStateException failure(Database database, SQLException e) {
+        String message = "The job journal " + database + " cannot be opened: " + DatabaseErrorText.of(e)
+                + (e instanceof ClusterId.Mismatch
+                        ? ""
+                        : ". Check steel.jobs.database, and that no other node uses the same H2 file");
+        // A logged stack trace would show the password of a URL that the driver quotes.
+        SQLException cause = String.valueOf(e.getMessage()).contains(database.url()) ? null : e;
+        return isTransient(e) ? new Unavailable(message, cause) : new IllegalStateException(message, cause);
     }
 
     private static boolean isTransient(SQLException failure) {
@@ -84,10 +93,11 @@ public final class JournalSchema {
             create(connection, database);
         }
         connection.commit();
+        connection.setAutoCommit(true);
     }
 
     /** Returns the names of the required tables that do not exist. */
-    private static List<String> missing(Connection connection, Database database) throws SQLException {
+    static List<String> missing(Connection connection, Database database) throws SQLException {
         List<String> missing = new ArrayList<>();
         for (String table : TABLES) {
             if (!exists(connection, database, table)) {
@@ -100,7 +110,7 @@ public final class JournalSchema {
         return missing;
     }
 
-    private static boolean exists(Connection connection, Database database, String table) throws SQLException {
+    static boolean exists(Connection connection, Database database, String table) throws SQLException {
         if (database.kind() == Database.Kind.POSTGRESQL) {
             try (Statement statement = connection.createStatement();
                     ResultSet rows = statement.executeQuery("SELECT to_regclass('" + table + "') IS NOT NULL")) {

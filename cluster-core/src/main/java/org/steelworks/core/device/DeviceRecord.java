@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,15 @@ public final class DeviceRecord {
      */
     public record Present(String worker, String gpu, @Nullable Exclusion mark) {}
 
+    /** The whole record, as snapshots and witnesses store it. Fields may only be added. */
+    public record Stored(
+            List<Finding> findings,
+            List<Exclusion> exclusions,
+            List<Dispute> disputes,
+            Map<String, List<Long>> cleanMs,
+            Map<String, Long> readmittedMs,
+            Map<String, Long> liftedSinceMs) {}
+
     private final List<Finding> findings = new ArrayList<>();
     private final Map<String, Exclusion> exclusions = new LinkedHashMap<>();
     private final Map<String, Dispute> disputesByJob = new LinkedHashMap<>();
@@ -50,6 +60,29 @@ public final class DeviceRecord {
 
     public DeviceReport report() {
         return report;
+    }
+
+    public Stored stored() {
+        Map<String, List<Long>> audits = new TreeMap<>();
+        cleanMs.forEach((device, times) -> audits.put(device, List.copyOf(times)));
+        return new Stored(
+                List.copyOf(findings),
+                List.copyOf(exclusions.values()),
+                List.copyOf(disputesByJob.values()),
+                audits,
+                new TreeMap<>(readmittedMs),
+                new TreeMap<>(liftedSinceMs));
+    }
+
+    /** Fills an empty record. */
+    public void restore(Stored stored) {
+        findings.addAll(stored.findings());
+        stored.exclusions().forEach(exclusion -> exclusions.put(Objects.requireNonNull(exclusion.device()), exclusion));
+        stored.disputes().forEach(dispute -> disputesByJob.put(dispute.job(), dispute));
+        stored.cleanMs().forEach((device, times) -> cleanMs.put(device, new TreeSet<>(times)));
+        readmittedMs.putAll(stored.readmittedMs());
+        liftedSinceMs.putAll(stored.liftedSinceMs());
+        updateReport();
     }
 
     public void apply(DeviceEvent event) {

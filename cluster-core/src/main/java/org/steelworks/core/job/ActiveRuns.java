@@ -63,17 +63,8 @@ final class ActiveRuns {
         ActorRef<JobScheduler.Command> self = context.getSelf();
         JobId id = job.id();
         long number = ++lastRunNumber;
-        String refusal = resume && job.isTraining() && !Files.isDirectory(Path.of(job.dir()))
-                ? MissingFolderRule.refusal(job.dir(), job.step(), sharedJournal)
-                : "";
-        if (!refusal.isEmpty()) {
-            RunSlot failedSlot = new RunSlot(number, restarts, stepAtRestart, job.minWorkers(), null, null);
-            RunUpdate failed = new RunUpdate.Failed(job.step(), refusal);
-            failedSlot.applyUpdate(failed);
-            slots.put(id, failedSlot);
-            self.tell(new Updated(id, number, failed));
-            return;
-        }
+        JobEvent.Regrouped regrouped = table.latestGeneration(id);
+        long lastGeneration = regrouped == null ? 0 : regrouped.generation();
         ActorRef<RunUpdate> updates = context.spawnAnonymous(Behaviors.receiveMessage(update -> {
             self.tell(new Updated(id, number, update));
             return Behaviors.same();
@@ -81,7 +72,7 @@ final class ActiveRuns {
         boolean confined = JobOwner.isConfined(job.owner());
         Behavior<RunCommand> run = RecipeReadResult.readThen(
                 launcher.recipeThreads(),
-                () -> recipe(job),
+                () -> resume ? recipeToResume(job) : recipe(job),
                 reading -> reading.errorMessage() != null
                         ? failed(job, reading.errorMessage(), updates)
                         : launcher.launch(new RunRequest(
@@ -98,7 +89,8 @@ final class ActiveRuns {
                                 job.inputs(),
                                 job.owner(),
                                 repair,
-                                job.arithmetic())));
+                                job.arithmetic(),
+                                lastGeneration)));
         // Download hub models before reading the recipe. After a failover, this node may not even have a model's
         // configuration.
         List<HubReference> models = recipes.hubNames(job.recipe(), RECIPE_FILE, Path.of(job.dir()));
@@ -116,7 +108,7 @@ final class ActiveRuns {
         context.watch(actor);
         jobByActor.put(actor, id);
         slots.put(id, new RunSlot(number, restarts, stepAtRestart, job.minWorkers(), actor, updates));
-        slots.get(id).launchedWith(job.workers());
+        slots.get(id).launchedWith(job.workers(), resume);
         if (job.isTraining()) {
             slots.get(id).inform(table.devices().report().withoutDisputes());
         }
@@ -152,6 +144,18 @@ final class ActiveRuns {
     private Recipe read(Job job, List<String> options) throws IOException {
         Recipe recipe = launcher.read(new RecipeSource(job.recipe(), RECIPE_FILE, job.dir(), options), recipes);
         return job.hasAutoKeys() ? recipe : AutoKeys.ofEarlierJob(recipe, Path.of(job.dir()));
+    }
+
+    /** Like {@link #recipe}, once the job's folder is as new as any copy of it. */
+    private Recipe recipeToResume(Job job) throws IOException {
+        launcher.fetchFolder(Path.of(job.dir()));
+        String refusal = job.isTraining() && !Files.isDirectory(Path.of(job.dir()))
+                ? MissingFolderRule.refusal(job.dir(), job.step(), sharedJournal)
+                : "";
+        if (!refusal.isEmpty()) {
+            throw new IOException(refusal);
+        }
+        return recipe(job);
     }
 
     /** Reads the job's recipe, and lowers {@code cluster.workers.min} if the job was scaled below it. */
@@ -244,9 +248,7 @@ final class ActiveRuns {
     }
 
     private void stop(RunSlot slot) {
-        if (slot.actor() != null) {
-            context.stop(slot.actor());
-            context.stop(slot.updates());
-        }
+        context.stop(slot.actor());
+        context.stop(slot.updates());
     }
 }

@@ -81,7 +81,7 @@ final class ChangeRule {
         }
         return job.state().ended()
                 ? new Change(
-                        job, new JobEvent.Deleted(table.fence(), nowMs, job.id().value()), null)
+                        job, new JobEvent.Deleted(table.fence(), nowMs, job.id().value(), delete.files()), null)
                 : wrongState(job, "Stop it first");
     }
 

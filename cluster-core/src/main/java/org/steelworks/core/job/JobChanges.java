@@ -86,7 +86,7 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         } else if (change instanceof JobScheduler.Delete delete) {
             return ChangeRule.delete(table, delete, now);
         } else if (change instanceof JobScheduler.FilesDeleted deleted) {
-            return ChangeRule.delete(table, new JobScheduler.Delete(deleted.job(), false, deleted.replyTo()), now);
+            return ChangeRule.delete(table, new JobScheduler.Delete(deleted.job(), true, deleted.replyTo()), now);
         } else if (change instanceof JobScheduler.Exempt exempt) {
             return ChangeRule.exempt(table, exempt, now);
         } else if (change instanceof JobScheduler.SetPriority priority) {

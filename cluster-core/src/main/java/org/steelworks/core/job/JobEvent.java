@@ -6,6 +6,8 @@ import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.witness.JournalMark;
+import org.steelworks.core.witness.Recovery;
 
 /**
  * An event in the job journal. Each carries the writing scheduler's fencing token ({@code fence}) and the wall-clock
@@ -16,12 +18,29 @@ public sealed interface JobEvent {
 
     long atMs();
 
+    /** The id of the job that the event changes, or an empty string. */
+    default String job() {
+        return "";
+    }
+
     /**
      * A scheduler took over with the next fencing token. Earlier schedulers may no longer act.
      *
      * @param writesAlive whether it writes {@link Alive}. False if absent
+     * @param name the name of the node. Its address if absent
      */
-    record SchedulerStarted(long fence, long atMs, String node, boolean writesAlive) implements JobEvent {}
+    record SchedulerStarted(long fence, long atMs, String node, boolean writesAlive, String name) implements JobEvent {}
+
+    /**
+     * The journal had gone back, and takes over what a copy knows. See {@link JournalRecoveryRule}.
+     *
+     * @param jobs they replace the journal's records of these jobs
+     * @param mark how far the lost journal was, or absent
+     * @param restoredMs when a backup was restored, or 0
+     * @param report absent if the event adds nothing to the last one
+     */
+    record Recovered(long fence, long atMs, List<JobRecord> jobs, JournalMark mark, long restoredMs, Recovery report)
+            implements JobEvent {}
 
     /** Written if jobs have run for a while without another event, so that downtime does not count as usage. */
     record Alive(long fence, long atMs) implements JobEvent {
@@ -162,8 +181,12 @@ public sealed interface JobEvent {
      */
     record Resumed(long fence, long atMs, String job, boolean newChapter) implements JobEvent {}
 
-    /** The job was deleted. Its ID is not reused. */
-    record Deleted(long fence, long atMs, String job) implements JobEvent {}
+    /**
+     * The job was deleted. Its ID is not reused.
+     *
+     * @param files whether its files were deleted too. False if absent
+     */
+    record Deleted(long fence, long atMs, String job, boolean files) implements JobEvent {}
 
     record PriorityChanged(long fence, long atMs, String job, int priority) implements JobEvent {}
 

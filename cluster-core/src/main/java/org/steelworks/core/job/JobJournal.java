@@ -1,7 +1,6 @@
 package org.steelworks.core.job;
 
 import java.time.Clock;
-import java.util.ArrayList;
 import java.util.List;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -9,22 +8,32 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.persistence.typed.PersistenceId;
 import org.apache.pekko.persistence.typed.RecoveryCompleted;
+import org.apache.pekko.persistence.typed.SnapshotAdapter;
+import org.apache.pekko.persistence.typed.SnapshotCompleted;
+import org.apache.pekko.persistence.typed.SnapshotSelectionCriteria;
 import org.apache.pekko.persistence.typed.javadsl.CommandHandler;
 import org.apache.pekko.persistence.typed.javadsl.Effect;
 import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
+import org.apache.pekko.persistence.typed.javadsl.Recovery;
 import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
+import org.steelworks.core.database.JournalRows;
+import org.steelworks.core.witness.JournalMark;
 
 /**
- * The job scheduler's persistent actor. It replays all job events, takes the next fencing token, and then handles one
- * {@link Persist} at a time. It throws as soon as the database fails, because the outcome of the last write is then
- * unknown. The next instance determines that outcome during replay.
+ * The job scheduler's persistent actor. It loads a snapshot, replays the later events, takes the next fencing token, and
+ * then handles one {@link Persist} at a time. It throws as soon as the database fails, because the outcome of the last
+ * write is then unknown. The next instance determines that outcome during replay.
  */
 final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent, JobJournal.Replay> {
     sealed interface Command {}
 
-    /** Persists these events atomically; answered with {@link Persisted}. */
-    record Persist(List<JobEvent> events) implements Command {}
+    /**
+     * Persists these events atomically; answered with {@link Persisted}.
+     *
+     * @param snapshot stored after the events, or null
+     */
+    record Persist(List<JobEvent> events, TableSnapshot snapshot) implements Command {}
 
     private record Begin() implements Command {}
 
@@ -34,10 +43,26 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
      * The recovered job table, which the receiver now owns.
      *
      * @param inDoubtWriteCommitted whether the write with an unknown outcome was committed
+     * @param snapshot the sequence number of the snapshot that was loaded, or 0
+     * @param lastEvent the sequence number of the event that took the fencing token
+     * @param hasGap whether events are missing that no snapshot covers
+     * @param hasDeletion whether a replayed event deleted a job
      */
-    record Opened(JobTable table, boolean inDoubtWriteCommitted) implements Reply {}
+    record Opened(
+            JobTable table,
+            boolean inDoubtWriteCommitted,
+            long snapshot,
+            long lastEvent,
+            boolean hasGap,
+            boolean hasDeletion)
+            implements Reply {}
 
-    record Persisted() implements Reply {}
+    record Persisted(long lastEvent) implements Reply {}
+
+    record SnapshotStored(long event) implements Reply {}
+
+    /** The newest snapshot cannot be read. Open the journal again with the one at this sequence number. */
+    record SnapshotDamaged(long older) implements Reply {}
 
     /** Another node's scheduler has written to the journal in the meantime, so this one is superseded. */
     record TakenOver(String node) implements Reply {}
@@ -45,33 +70,36 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
     /**
      * The parameters for opening the journal.
      *
-     * @param fence the scheduler's fencing token, or 0 at start-up
+     * @param held how far the scheduler has seen the journal, or null at start-up and after a takeover
      * @param inDoubtEvents the events of a write with an unknown outcome, or empty
-     * @param stopUnfinishedJobs whether jobs that have not ended become {@link JobState#STOPPED}
+     * @param maxSnapshot the highest sequence number of a snapshot that may be loaded
      */
-    record OpenOptions(long fence, List<JobEvent> inDoubtEvents, boolean stopUnfinishedJobs) {}
+    record OpenOptions(JournalMark held, List<JobEvent> inDoubtEvents, long maxSnapshot, String nodeName) {}
 
-    /** The state during journal replay. */
-    static final class Replay {
-        private final List<JobEvent> inDoubtEvents;
+    /** The state during journal replay. Afterwards it only passes snapshots on. */
+    final class Replay {
         private JobTable table = new JobTable();
+        private TableSnapshot toStore;
         private boolean inDoubtWriteCommitted;
-
-        private Replay(List<JobEvent> inDoubtEvents) {
-            this.inDoubtEvents = inDoubtEvents;
-        }
+        private boolean hasDeletion;
+        private long snapshot;
+        private long firstEvent;
+        private long events;
 
         private Replay apply(JobEvent event) {
             if (table != null) {
                 table.apply(event);
-                inDoubtWriteCommitted |=
-                        !inDoubtEvents.isEmpty() && inDoubtEvents.get(0).equals(event);
+                firstEvent = events++ == 0 ? lastSequenceNumber(context) : firstEvent;
+                hasDeletion |= event instanceof JobEvent.Deleted;
+                inDoubtWriteCommitted |= !options.inDoubtEvents().isEmpty()
+                        && options.inDoubtEvents().get(0).equals(event);
             }
             return this;
         }
 
-        private Opened handOver() {
-            Opened opened = new Opened(table, inDoubtWriteCommitted);
+        private Opened handOver(boolean hasGap) {
+            Opened opened = new Opened(
+                    table, inDoubtWriteCommitted, snapshot, lastSequenceNumber(context), hasGap, hasDeletion);
             table = null;
             return opened;
         }
@@ -83,7 +111,7 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
     private final Clock clock;
 
     private JobJournal(ActorContext<Command> context, OpenOptions options, ActorRef<Reply> owner, Clock clock) {
-        super(PersistenceId.ofUniqueId("job-scheduler"));
+        super(PersistenceId.ofUniqueId(JournalRows.SCHEDULER));
         this.context = context;
         this.options = options;
         this.owner = owner;
@@ -96,7 +124,38 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
 
     @Override
     public Replay emptyState() {
-        return new Replay(options.inDoubtEvents());
+        return new Replay();
+    }
+
+    @Override
+    public Recovery recovery() {
+        return Recovery.withSnapshotSelectionCriteria(
+                SnapshotSelectionCriteria.latest().withMaxSequenceNr(options.maxSnapshot()));
+    }
+
+    @Override
+    public boolean shouldSnapshot(Replay replay, JobEvent event, long sequenceNr) {
+        return replay.toStore != null;
+    }
+
+    @Override
+    public SnapshotAdapter<Replay> snapshotAdapter() {
+        return new SnapshotAdapter<>() {
+            @Override
+            public Object toJournal(Replay replay) {
+                TableSnapshot snapshot = replay.toStore;
+                replay.toStore = null;
+                return snapshot;
+            }
+
+            @Override
+            public Replay fromJournal(Object stored) {
+                Replay replay = new Replay();
+                replay.table = JobTable.of((TableSnapshot) stored);
+                replay.snapshot = ((TableSnapshot) stored).event();
+                return replay;
+            }
+        };
     }
 
     @Override
@@ -109,6 +168,10 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
         return newSignalHandlerBuilder()
                 .onSignal(RecoveryCompleted.instance(), replay -> context.getSelf()
                         .tell(new Begin()))
+                .onSignal(
+                        SnapshotCompleted.class,
+                        (replay, stored) ->
+                                owner.tell(new SnapshotStored(stored.metadata().sequenceNr())))
                 .build();
     }
 
@@ -117,30 +180,36 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
         return newCommandHandlerBuilder()
                 .forAnyState()
                 .onCommand(Begin.class, this::onBegin)
-                .onCommand(Persist.class, (replay, request) -> Effect()
-                        .persist(request.events())
-                        .thenRun(state -> owner.tell(new Persisted())))
+                .onCommand(Persist.class, (replay, request) -> {
+                    replay.toStore = request.snapshot();
+                    return Effect()
+                            .persist(request.events())
+                            .thenRun(state -> owner.tell(new Persisted(lastSequenceNumber(context))));
+                })
                 .build();
     }
 
     private Effect<JobEvent, Replay> onBegin(Replay replay, Begin begin) {
+        long last = lastSequenceNumber(context);
+        long start = replay.events == 0 ? last : replay.firstEvent - 1;
+        if (replay.snapshot == 0 && start > 0 && start < options.maxSnapshot()) {
+            owner.tell(new SnapshotDamaged(start));
+            return Effect().none();
+        }
+        boolean hasGap = replay.events != last - replay.snapshot;
         String node = context.getSystem().address().toString();
         JobTable table = replay.table;
-        if (options.fence() > 0
-                && table.fence() > options.fence()
+        JournalMark held = options.held();
+        if (held != null
+                && !held.knows(table.mark().term())
+                && table.fence() > 0
                 && !table.schedulerAddress().equals(node)) {
             owner.tell(new TakenOver(table.schedulerAddress()));
             return Effect().none();
         }
-        long fence = table.fence() + 1;
-        List<JobEvent> events = new ArrayList<>();
-        events.add(new JobEvent.SchedulerStarted(fence, clock.millis(), node, true));
-        if (options.stopUnfinishedJobs()) {
-            table.all().stream()
-                    .filter(job -> !job.state().ended())
-                    .forEach(job -> events.add(new JobEvent.Interrupted(
-                            fence, clock.millis(), job.id().value())));
-        }
-        return Effect().persist(events).thenRun(state -> owner.tell(state.handOver()));
+        long fence = Math.max(table.fence(), held == null ? 0 : held.highestFence()) + 1;
+        return Effect()
+                .persist(new JobEvent.SchedulerStarted(fence, clock.millis(), node, true, options.nodeName()))
+                .thenRun(state -> owner.tell(state.handOver(hasGap)));
     }
 }

@@ -21,6 +21,7 @@ import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.SlotCensus;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.witness.JournalSite;
 
 /**
  * Accepts, queues, starts, stops and persists jobs. It is a cluster singleton on the oldest control node.
@@ -49,7 +50,7 @@ public final class JobScheduler {
     private JobScheduler() {}
 
     /**
-     * A request to the scheduler. All requests are safe to retry, and all except {@link WorkersCounted} get a reply.
+     * A request to the scheduler. All requests are safe to retry, and all that have a {@code replyTo} get a reply.
      */
     public sealed interface Command {}
 
@@ -230,6 +231,13 @@ public final class JobScheduler {
     /** List a page of the jobs submitted after {@code after}, or the first page if it is null. */
     public record ListJobs(JobId after, int limit, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
 
+    /**
+     * A node has revoked tokens or certificates again, because the database had lost that.
+     *
+     * @param names of the tokens or machines
+     */
+    public record RevocationsRestored(List<String> names) implements Command, JobMessage {}
+
     /** Reports how many workers of each kind are in service. The scheduler's {@link SlotCensus} counts them. */
     public record WorkersCounted(Map<DeviceKind, Integer> workers) implements Command {}
 
@@ -244,11 +252,12 @@ public final class JobScheduler {
             JobSettings settings,
             RecipeReader recipes,
             RunLauncher launcher,
+            JournalSite site,
             Clock clock,
             BooleanSupplier holdInterruptedJobs,
             UnaryOperator<Behavior<Command>> decorator) {
         return Behaviors.supervise(decorator.apply(
-                        JobSchedulerActor.create(settings, recipes, launcher, clock, holdInterruptedJobs)))
+                        JobSchedulerActor.create(settings, recipes, launcher, site, clock, holdInterruptedJobs)))
                 .onFailure(SupervisorStrategy.restartWithBackoff(Duration.ofMillis(500), Duration.ofSeconds(30), 0.2));
     }
 

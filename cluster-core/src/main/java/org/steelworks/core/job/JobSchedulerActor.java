@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.ChildFailed;
@@ -27,6 +28,8 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.schedule.RestartRule;
+import org.steelworks.core.witness.JournalSite;
+import org.steelworks.core.witness.WitnessProtocol;
 
 /**
  * The job scheduler's actor. It holds the journalled state of all jobs and the live runs. Whenever the journal can
@@ -60,6 +63,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     private final StartTracker startTracker;
     private final Allocator allocator;
     private final JournalLink journal;
+    private final JournalRecovery recovery;
     private final JobRequests requests;
     private final DeviceKeeper devices;
     private final JobReviews reviews;
@@ -71,6 +75,9 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     private final List<ActorRef<JobAnswer>> suspendRequesters = new ArrayList<>();
     private JobTable table;
 
+    /** Whether requests are answered. They wait until the first comparison with the witnesses has ended. */
+    private boolean serving;
+
     private boolean queueChanged;
     private boolean suspending;
 
@@ -80,6 +87,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             JobSettings settings,
             RecipeReader recipes,
             RunLauncher launcher,
+            JournalSite site,
             Clock clock,
             BooleanSupplier holdInterruptedJobs) {
         super(context);
@@ -94,10 +102,14 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         this.startTracker = new StartTracker(runs, clock);
         this.devices = new DeviceKeeper(context, runs, clock);
         this.allocator = new Allocator(settings, runs, devices.census(), watch, launcher.isJoinable(), clock);
+        this.recovery = new JournalRecovery(
+                site, clock, context.messageAdapter(WitnessProtocol.Answer.class, JournalRecovery.Answered::new));
         this.journal = new JournalLink(
                 context,
                 timers,
                 settings.database(),
+                site,
+                recovery::hasCompared,
                 clock,
                 context.messageAdapter(JobJournal.Reply.class, FromJournal::new));
         this.requests = new JobRequests(
@@ -115,7 +127,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 .eventStream()
                 .tell(new EventStream.Subscribe<>(
                         JobScheduler.ShuttingDown.class, context.getSelf().narrow()));
-        journal.open(0, this.holdInterruptedJobs);
+        journal.open();
         timers.startTimerWithFixedDelay(new Tick(), TICK_INTERVAL);
     }
 
@@ -123,10 +135,11 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             JobSettings settings,
             RecipeReader recipes,
             RunLauncher launcher,
+            JournalSite site,
             Clock clock,
             BooleanSupplier holdInterruptedJobs) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers ->
-                new JobSchedulerActor(context, timers, settings, recipes, launcher, clock, holdInterruptedJobs)));
+                new JobSchedulerActor(context, timers, settings, recipes, launcher, site, clock, holdInterruptedJobs)));
     }
 
     @Override
@@ -172,6 +185,18 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                     journal.onProbed(probed);
                     return this;
                 })
+                .onMessage(JournalLink.Checked.class, checked -> {
+                    journal.onChecked(checked);
+                    return this;
+                })
+                .onMessage(JournalRecovery.Answered.class, answered -> {
+                    recovery.onAnswer(answered.answer());
+                    return reconcile();
+                })
+                .onMessage(JobScheduler.RevocationsRestored.class, restored -> {
+                    recovery.onRevocations(restored.names());
+                    return reconcile();
+                })
                 .onMessage(JournalLink.LeaseChecked.class, leaseCheck -> {
                     journal.onLeaseChecked(leaseCheck);
                     return this;
@@ -195,20 +220,27 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             journal.onTakenOver(other.node());
             runs.jobs().forEach(runs::remove);
             startTracker.onTakeover();
-        } else {
-            JournalLink.Write committed = journal.completeWrite();
-            committed.events().forEach(table::apply);
-            committed.onCommit().run();
+        } else if (message.answer() instanceof JobJournal.SnapshotDamaged damaged) {
+            journal.onSnapshotDamaged(damaged.older());
+        } else if (message.answer() instanceof JobJournal.SnapshotStored stored) {
+            journal.onSnapshotStored(stored.event(), table.deletedJobs());
+        } else if (message.answer() instanceof JobJournal.Persisted persisted) {
+            journal.onPersisted(persisted.lastEvent(), table).onCommit().run();
         }
         return reconcile();
     }
 
     private void onOpened(JobJournal.Opened opened) {
-        boolean first = table == null;
+        JobTable held = table;
         table = opened.table();
-        requests.onJournalOpened(table);
         boolean requesterWaiting = journal.isRequesterWaiting();
-        JournalLink.Write inDoubt = journal.onOpened(table.fence());
+        JournalLink.Write inDoubt = journal.onOpened(opened);
+        // Requests are answered from the table, so it must not lack these events even for a moment.
+        List<JobEvent> lost = recovery.onOpened(table, opened.hasGap(), held);
+        lost.forEach(table::apply);
+        if (serving) {
+            requests.onJournalOpened(table);
+        }
         getContext()
                 .getLog()
                 .info(
@@ -216,25 +248,82 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                         table.fence(),
                         table.all().size(),
                         table.active().size());
-        if (first) {
-            ActorRef<Receptionist.Listing> listings = getContext()
-                    .messageAdapter(
-                            Receptionist.Listing.class,
-                            listing -> new Watchers(listing.getServiceInstances(JobScheduler.WATCHERS)));
-            getContext().getSystem().receptionist().tell(Receptionist.subscribe(JobScheduler.WATCHERS, listings));
-            timers.startTimerWithFixedDelay(new Publish(), PUBLISH_INTERVAL);
-        }
         queueChanged = true;
         if (inDoubt != null && opened.inDoubtWriteCommitted()) {
             inDoubt.onCommit().run();
         } else if (inDoubt != null && requesterWaiting) {
             requests.retry(inDoubt.asked());
         }
+        if (!lost.isEmpty()) {
+            journal.write(new JournalLink.Write(lost, () -> onRecovered(lost, List.of()), null, true));
+        }
+    }
+
+    /** Returns whether a write was started. */
+    private boolean recover() {
+        List<JobEvent> events = recovery.nextEvents();
+        if (events.isEmpty()) {
+            return false;
+        }
+        List<JobView> deleted = recoveredJobs(events)
+                .filter(record -> record.live() == null && table.find(new JobId(record.id())) != null)
+                .map(record -> watch.deletedView(
+                        table.find(new JobId(record.id())), record.deletion().files()))
+                .toList();
+        write(events, () -> onRecovered(events, deleted));
+        return true;
+    }
+
+    private static Stream<JobRecord> recoveredJobs(List<JobEvent> events) {
+        return events.stream()
+                .flatMap(event ->
+                        event instanceof JobEvent.Recovered recovered ? recovered.jobs().stream() : Stream.empty());
+    }
+
+    /** A run whose job turns out to be deleted or stopped saves and stops. */
+    private void onRecovered(List<JobEvent> events, List<JobView> deleted) {
+        if (events.get(0) instanceof JobEvent.Recovered recovered && recovered.report() != null) {
+            getContext()
+                    .getLog()
+                    .warn(
+                            "The job journal had gone back: {}",
+                            recovered.report().reason());
+        }
+        deleted.forEach(watch::publishDeleted);
+        recoveredJobs(events).map(record -> new JobId(record.id())).forEach(id -> {
+            Job job = table.find(id);
+            if (job == null || !job.state().active() || job.state() == JobState.STOPPING) {
+                runs.tell(id, new RunCommand.Stop());
+            }
+            watch.changed(id);
+            reviews.onRunEnded(id);
+        });
+        queueChanged = true;
+    }
+
+    private void beginServing() {
+        List<JobEvent> interruptions = table.all().stream()
+                .filter(job -> holdInterruptedJobs && !job.state().ended())
+                .<JobEvent>map(job -> new JobEvent.Interrupted(
+                        table.fence(), clock.millis(), job.id().value()))
+                .toList();
+        if (!interruptions.isEmpty()) {
+            write(interruptions, () -> {});
+            return;
+        }
+        serving = true;
+        requests.onJournalOpened(table);
+        ActorRef<Receptionist.Listing> listings = getContext()
+                .messageAdapter(
+                        Receptionist.Listing.class,
+                        listing -> new Watchers(listing.getServiceInstances(JobScheduler.WATCHERS)));
+        getContext().getSystem().receptionist().tell(Receptionist.subscribe(JobScheduler.WATCHERS, listings));
+        timers.startTimerWithFixedDelay(new Publish(), PUBLISH_INTERVAL);
     }
 
     private Behavior<Command> onReopen(JournalLink.Reopen reopen) {
         if (journal.mayOpen()) {
-            journal.open(table == null ? 0 : table.fence(), table == null && holdInterruptedJobs);
+            journal.open();
         }
         return this;
     }
@@ -252,11 +341,13 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 && !runs.jobs().isEmpty()) {
             write(List.of(new JobEvent.Alive(table.fence(), clock.millis())), () -> {});
         }
-        if (table != null && journal.isStalled() && !suspending) {
+        if (serving && journal.isStalled() && !suspending) {
             allocator.announceWithoutJournal(table);
         }
+        recovery.onTick();
         boolean devicesDue = devices.onTick();
-        return reviews.onTick() || devicesDue || queueChanged ? reconcile() : this;
+        boolean journalDue = !journal.ready() || !recovery.isIdle() || journal.isSnapshotDue(table);
+        return reviews.onTick() || devicesDue || journalDue || queueChanged ? reconcile() : this;
     }
 
     private void publishNotice() {
@@ -266,7 +357,12 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                     journal.accepting(),
                     journal.outageReason(),
                     journal.sinceMs(),
-                    table == null ? null : table.devices().report())));
+                    serving ? table.devices().report() : null,
+                    new SchedulerNotice.Journal(
+                            settings.database().redactedUrl(),
+                            journal.latencyMs(),
+                            table == null ? null : table.recovery(),
+                            recovery.problems()))));
         }
     }
 
@@ -281,6 +377,9 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
      * change requests are handled last.
      */
     private Behavior<Command> reconcile() {
+        if (journal.isIdle() && !recover() && !serving && recovery.hasCompared()) {
+            beginServing();
+        }
         while (journal.ready()
                 && !requests.deleteWithdrawnJobs()
                 && !startWrite(devices.nextWrite(table))
@@ -295,6 +394,9 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             if (startNext() || !requests.handleNext()) {
                 break;
             }
+        }
+        if (journal.ready() && !suspending && journal.isSnapshotDue(table)) {
+            journal.writeSnapshot(table);
         }
         answerSuspended(false);
         return this;
@@ -505,8 +607,9 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     }
 
     private Behavior<Command> answerSuspended(boolean timedOut) {
-        boolean ended =
-                runs.liveJobs().isEmpty() && ((runs.jobs().isEmpty() && journal.ready()) || !journal.accepting());
+        boolean ended = runs.liveJobs().isEmpty()
+                && ((runs.jobs().isEmpty() && journal.ready() && recovery.areWitnessesCurrent())
+                        || !journal.accepting());
         if (!suspendRequesters.isEmpty() && (ended || timedOut)) {
             List<JobId> stillRunning = runs.liveJobs();
             suspendRequesters.forEach(replyTo -> replyTo.tell(new JobAnswer.Suspended(stillRunning)));
@@ -520,7 +623,9 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     private Behavior<Command> onUpdated(ActiveRuns.Updated updated) {
         devices.onUpdate(updated.update());
         RunSlot slot = runs.updated(updated);
-        if (slot != null) {
+        if (slot != null && updated.update() instanceof RunUpdate.Fenced fenced) {
+            onFenced(updated.job(), slot, fenced.fence());
+        } else if (slot != null) {
             if (updated.update() instanceof RunUpdate.Assessed assessed) {
                 reviews.onAssessed(table, updated.job(), assessed.trust());
             }
@@ -534,6 +639,15 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                     || updated.update() instanceof RunUpdate.Released;
         }
         return reconcile();
+    }
+
+    /** The run starts again once the scheduler has a higher fencing number than its folder. */
+    private void onFenced(JobId job, RunSlot slot, long fence) {
+        recovery.onFolderFence(job, fence, slot.resumes());
+        if (!slot.resumes()) {
+            firstLaunches.add(job);
+        }
+        runs.remove(job);
     }
 
     private Behavior<Command> onTerminated(Terminated ended) {

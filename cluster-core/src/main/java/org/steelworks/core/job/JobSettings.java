@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.steelworks.core.database.Database;
 import org.steelworks.core.schedule.Policy;
@@ -97,7 +98,12 @@ public record JobSettings(
         }
         String effective = url.isEmpty() ? Database.h2Url(nodeDir.resolve("journal")) : url;
         return new Database(
-                kind, effective, config.getString("user"), password(config), atLeastOne(config, "connections"));
+                kind,
+                effective,
+                config.getString("user"),
+                password(config),
+                atLeastOne(config, "connections"),
+                nodeDir);
     }
 
     private static String password(Config config) {
@@ -121,6 +127,12 @@ public record JobSettings(
         return value;
     }
 
+    /** The folders in which this node keeps the journal's facts: its own, and that of the jobs if it is elsewhere. */
+    public List<Path> witnessDirs() {
+        Path nodeDir = database.nodeDir();
+        return dir.startsWith(nodeDir) && !replicated ? List.of(nodeDir) : List.of(nodeDir, dir);
+    }
+
     /** Returns the configuration of Pekko's JDBC journal plugin for {@link #database()}. */
     public Config pekkoConfig() {
         String prefix = "pekko-persistence-jdbc.shared-databases.slick.";
@@ -129,6 +141,8 @@ public record JobSettings(
         values.put("pekko.persistence.snapshot-store.plugin", "jdbc-snapshot-store");
         values.put("jdbc-journal.use-shared-db", "slick");
         values.put("jdbc-snapshot-store.use-shared-db", "slick");
+        // A snapshot that cannot be read is replaced by the events before it.
+        values.put("jdbc-snapshot-store.snapshot-is-optional", true);
         values.put("jdbc-read-journal.use-shared-db", "slick");
         values.put(prefix + "profile", database.kind().profile());
         values.put(prefix + "db.driver", database.kind().driver());

@@ -2,9 +2,11 @@ package org.steelworks.core.job;
 
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -12,7 +14,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceRecord;
 import org.steelworks.core.device.Trust;
@@ -20,6 +24,10 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.schedule.WorkerHours;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.witness.Fact;
+import org.steelworks.core.witness.JournalMark;
+import org.steelworks.core.witness.Recovery;
 
 /**
  * All jobs, rebuilt from the journal. An event with a fencing number below the highest one seen comes from a superseded
@@ -35,7 +43,14 @@ final class JobTable {
     private final Map<String, Submission> submissions = new HashMap<>();
     private final Map<JobId, JobEvent.Regrouped> latestGenerations = new HashMap<>();
     private final Map<JobId, Integer> unfinishedStarts = new HashMap<>();
-    private final Map<String, String> ownersOfDeletedJobs = new HashMap<>();
+    private final Map<JobId, String> clientKeys = new HashMap<>();
+    private final Map<JobId, JobRecord.Deletion> deletions = new HashMap<>();
+    private final Map<JobId, JobRecord.Result> results = new HashMap<>();
+    /** The version of each job's record, including deleted jobs. */
+    private final Map<String, Long> versions = new HashMap<>();
+    /** The keys of the facts that have changed since {@link #takeChanged}. */
+    private final Set<String> changed = new LinkedHashSet<>();
+
     private final Set<JobId> overtakers = new HashSet<>();
     private final WorkerHours workerHours = new WorkerHours();
     private final DeviceRecord devices = new DeviceRecord();
@@ -45,10 +60,12 @@ final class JobTable {
     /** The jobs that had succeeded and were resumed, until their first step. */
     private final Set<JobId> repairs = new HashSet<>();
 
-    private long placeCount;
-    private long lastEventMs;
+    private JournalMark mark = JournalMark.EMPTY;
+    private long devicesVersion;
+    private long restoredMs;
+    private Recovery recovery;
+    private String schedulerName = "";
     private boolean expectsAlive;
-    private long lastOrder;
     private long fence;
     private long fencedEvents;
     private String schedulerAddress = "";
@@ -67,7 +84,45 @@ final class JobTable {
     }
 
     long lastEventMs() {
-        return lastEventMs;
+        return mark.term().lastEventMs();
+    }
+
+    String schedulerName() {
+        return schedulerName;
+    }
+
+    JournalMark mark() {
+        return mark;
+    }
+
+    long devicesVersion() {
+        return devicesVersion;
+    }
+
+    /** When a backup was last restored, or 0. */
+    long restoredMs() {
+        return restoredMs;
+    }
+
+    /** The last time that the journal had gone back, or null. */
+    Recovery recovery() {
+        return recovery;
+    }
+
+    /** The version of each job's record by its id, including deleted jobs. */
+    Map<String, Long> versions() {
+        return Collections.unmodifiableMap(versions);
+    }
+
+    Set<String> deletedJobs() {
+        return deletions.keySet().stream().map(JobId::value).collect(Collectors.toSet());
+    }
+
+    /** Returns the keys of the facts that have changed since the last call. */
+    List<String> takeChanged() {
+        List<String> keys = List.copyOf(changed);
+        changed.clear();
+        return keys;
     }
 
     DeviceRecord devices() {
@@ -106,7 +161,10 @@ final class JobTable {
 
     /** The owner's name for the folder of every job, including deleted jobs. */
     Map<String, String> ownersByFolder() {
-        Map<String, String> owners = new HashMap<>(ownersOfDeletedJobs);
+        Map<String, String> owners = new HashMap<>();
+        deletions.values().stream()
+                .sorted(Comparator.comparingLong(JobRecord.Deletion::submittedMs))
+                .forEach(deletion -> owners.put(deletion.dir(), deletion.owner()));
         jobs.values().forEach(job -> owners.put(job.dir(), job.ownerName()));
         return owners;
     }
@@ -158,9 +216,15 @@ final class JobTable {
         return matcher.matches() ? Long.parseLong(matcher.group(1)) : 0;
     }
 
+    /** Whether a name has the format of the IDs that {@link #nextId} gives. */
+    static boolean isGeneratedId(String name) {
+        return JOB_ID_PATTERN.matcher(name).matches()
+                && Stream.of(RunKind.values()).anyMatch(kind -> name.startsWith(kind.key() + "-"));
+    }
+
     /** Returns the first ID that no job has had, including deleted jobs, and that is not taken otherwise. */
     JobId nextId(String kind, Predicate<JobId> taken) {
-        return LongStream.iterate(lastOrder + 1, order -> order + 1)
+        return LongStream.iterate(mark.lastOrder() + 1, order -> order + 1)
                 .mapToObj(order -> new JobId(String.format("%s-%04d", kind, order)))
                 .filter(taken.negate())
                 .findFirst()
@@ -173,37 +237,30 @@ final class JobTable {
             return this;
         }
         fence = event.fence();
-        long aliveUntilMs = lastEventMs + JobEvent.Alive.INTERVAL_MS;
-        lastEventMs = event.atMs();
+        changed.add(Fact.MARK);
         if (event instanceof JobEvent.SchedulerStarted started) {
-            if (expectsAlive && aliveUntilMs < started.atMs()) {
-                workerHours.skip(aliveUntilMs, started.atMs());
-            }
-            expectsAlive = started.writesAlive();
-            schedulerAddress = started.node() == null ? "" : started.node();
+            applyStart(started);
             return this;
+        }
+        mark = mark.advance(event.atMs());
+        if (event instanceof JobEvent.Recovered recovered) {
+            applyRecovery(recovered);
+            return this;
+        }
+        if (event instanceof JobEvent.Submitted || (!event.job().isEmpty() && find(new JobId(event.job())) != null)) {
+            touch(event.job(), mark.clock() + (event instanceof JobEvent.Deleted ? JobRecord.DELETED : 0));
+            applyResult(event);
         }
         applyDeviceEvent(event);
         if (event instanceof JobEvent.Submitted accepted) {
-            lastOrder = Math.max(lastOrder + 1, order(new JobId(accepted.job())));
-            Job job = Job.of(accepted, lastOrder);
-            jobs.put(job.id(), job);
-            if (accepted.clientKey() != null) {
-                submissions.put(accepted.clientKey(), new Submission(job.id(), accepted.requestDigest()));
-            }
+            mark = mark.withLastOrder(Math.max(mark.lastOrder() + 1, order(new JobId(accepted.job()))));
+            add(Job.of(accepted, mark.lastOrder()), accepted.clientKey(), accepted.requestDigest());
         } else if (event instanceof JobEvent.Deleted deleted) {
-            JobId deletedId = new JobId(deleted.job());
-            Optional.ofNullable(jobs.remove(deletedId))
-                    .ifPresent(job -> ownersOfDeletedJobs.put(job.dir(), job.ownerName()));
-            overtakers.remove(deletedId);
-            trust.remove(deletedId);
-            chosenKinds.remove(deletedId);
-            ownKinds.remove(deletedId);
-            repairs.remove(deletedId);
-            devices.forgetJob(deleted.job());
-            latestGenerations.remove(deletedId);
-            unfinishedStarts.remove(deletedId);
-            submissions.values().removeIf(submission -> submission.job().equals(deletedId));
+            Optional.ofNullable(find(new JobId(deleted.job())))
+                    .ifPresent(job -> delete(
+                            job.id(),
+                            new JobRecord.Deletion(
+                                    job.submittedMs(), job.dir(), job.ownerName(), deleted.files(), schedulerName)));
         } else if (event instanceof JobEvent.Launched launched) {
             replace(launched.job(), job -> job.launched(launched.attempt(), launched.workers(), launched.atMs()));
         } else if (event instanceof JobEvent.StartsCounted counted) {
@@ -228,8 +285,8 @@ final class JobTable {
         } else if (event instanceof JobEvent.Resumed resumed) {
             unfinishedStarts.remove(new JobId(resumed.job()));
             replace(resumed.job(), job -> job.resumed(resumed.newChapter(), resumed.atMs()));
-        } else if (event instanceof JobEvent.PriorityChanged changed) {
-            replace(changed.job(), job -> job.withPriority(changed.priority()));
+        } else if (event instanceof JobEvent.PriorityChanged priority) {
+            replace(priority.job(), job -> job.withPriority(priority.priority()));
         } else if (event instanceof JobEvent.Scaled scaled) {
             replace(scaled.job(), job -> job.scaled(scaled.workers()));
         } else if (event instanceof JobEvent.Widened widened) {
@@ -240,9 +297,190 @@ final class JobTable {
         return this;
     }
 
+    private void applyStart(JobEvent.SchedulerStarted started) {
+        if (expectsAlive) {
+            skipDowntime(lastEventMs(), started.atMs());
+        }
+        mark = mark.begin(started.fence(), started.atMs()).advance(started.atMs());
+        expectsAlive = started.writesAlive();
+        schedulerAddress = started.node() == null ? "" : started.node();
+        schedulerName = started.name() == null ? schedulerAddress : started.name();
+    }
+
+    private void skipDowntime(long lastEventMs, long startedMs) {
+        if (lastEventMs + JobEvent.Alive.INTERVAL_MS < startedMs) {
+            workerHours.skip(lastEventMs + JobEvent.Alive.INTERVAL_MS, startedMs);
+        }
+    }
+
+    private void touch(String job, long version) {
+        versions.put(job, version);
+        changed.add(job);
+    }
+
+    private void add(Job job, String clientKey, String requestDigest) {
+        jobs.put(job.id(), job);
+        if (clientKey != null) {
+            submissions.put(clientKey, new Submission(job.id(), requestDigest));
+            clientKeys.put(job.id(), clientKey);
+        }
+    }
+
+    private void delete(JobId id, JobRecord.Deletion deletion) {
+        forgetDetails(id);
+        jobs.remove(id);
+        devices.forgetJob(id.value());
+        deletions.put(id, deletion);
+    }
+
+    private void forgetDetails(JobId id) {
+        Stream.of(trust, chosenKinds, ownKinds, latestGenerations, unfinishedStarts, results)
+                .forEach(details -> details.remove(id));
+        overtakers.remove(id);
+        repairs.remove(id);
+        submissions.computeIfPresent(
+                clientKeys.remove(id), (key, submission) -> submission.job().equals(id) ? null : submission);
+    }
+
+    /** A job that is stopped in the queue has saved nothing. */
+    private void applyResult(JobEvent event) {
+        Job job = find(new JobId(event.job()));
+        if (event instanceof JobEvent.Launched) {
+            results.remove(job.id());
+        } else if (job != null && job.isTraining() && job.state().active() && savedStep(event) > 0) {
+            results.put(job.id(), new JobRecord.Result(savedStep(event), schedulerName));
+        }
+    }
+
+    private static long savedStep(JobEvent event) {
+        if (event instanceof JobEvent.Succeeded succeeded) {
+            return succeeded.step();
+        } else if (event instanceof JobEvent.Stopped stopped) {
+            return stopped.step();
+        }
+        return event instanceof JobEvent.Paused paused ? paused.step() : 0;
+    }
+
+    // ---- records
+
+    /** Returns null if no job has had this id. */
+    JobRecord record(String job) {
+        if (!versions.containsKey(job)) {
+            return null;
+        }
+        JobId id = new JobId(job);
+        Submission submission = submission(clientKeys.get(id));
+        JobRecord.Live live = find(id) == null
+                ? null
+                : new JobRecord.Live(
+                        find(id),
+                        clientKeys.get(id),
+                        submission == null ? null : submission.requestDigest(),
+                        latestGenerations.get(id),
+                        unfinishedStarts.get(id),
+                        trust.get(id),
+                        chosenKinds.get(id),
+                        ownKinds.get(id),
+                        repairs.contains(id),
+                        results.get(id));
+        return new JobRecord(job, versions.get(job), live, deletions.get(id), workerHours.account(id));
+    }
+
+    /** The records of all jobs in order of submission, and then those of deleted jobs. */
+    List<JobRecord> records() {
+        return Stream.concat(jobs.keySet().stream(), deletions.keySet().stream())
+                .map(id -> record(id.value()))
+                .toList();
+    }
+
+    private void applyRecovery(JobEvent.Recovered event) {
+        restore(event.jobs());
+        if (event.mark() != null) {
+            if (event.mark().term().lastEventMs() > mark.earlierEventMs()) {
+                skipDowntime(event.mark().term().lastEventMs(), mark.term().startedMs());
+            }
+            mark = mark.adopt(event.mark());
+        }
+        restoredMs = Math.max(restoredMs, event.restoredMs());
+        recovery = event.report() == null ? recovery : event.report();
+    }
+
+    private void restore(List<JobRecord> records) {
+        records.forEach(this::restore);
+        if (!records.isEmpty()) {
+            List<Job> ordered = jobs.values().stream()
+                    .sorted(Comparator.comparingLong(Job::order))
+                    .toList();
+            jobs.clear();
+            ordered.forEach(job -> jobs.put(job.id(), job));
+        }
+    }
+
+    private void restore(JobRecord record) {
+        JobId id = new JobId(record.id());
+        touch(record.id(), record.version());
+        mark = mark.after(record.version() % JobRecord.DELETED).withLastOrder(Math.max(mark.lastOrder(), order(id)));
+        workerHours.restore(id, record.usage());
+        JobRecord.Live live = record.live();
+        if (live == null) {
+            delete(id, record.deletion());
+            return;
+        }
+        forgetDetails(id);
+        add(live.job(), live.clientKey(), live.requestDigest());
+        latestGenerations.compute(id, (key, none) -> live.generation());
+        unfinishedStarts.compute(id, (key, none) -> live.unfinishedStarts());
+        trust.compute(id, (key, none) -> live.trust());
+        chosenKinds.compute(id, (key, none) -> live.chosenKind());
+        ownKinds.compute(id, (key, none) -> live.ownKind());
+        results.compute(id, (key, none) -> live.result());
+        if (live.repair()) {
+            repairs.add(id);
+        }
+        if (!live.job().overtaken().isEmpty()) {
+            overtakers.add(id);
+        }
+    }
+
+    /** @param last the next event, with which the snapshot is stored, and {@code event} its sequence number */
+    TableSnapshot snapshot(JobEvent.Alive last, long event) {
+        return new TableSnapshot(
+                fence,
+                schedulerAddress,
+                schedulerName,
+                expectsAlive,
+                mark,
+                restoredMs,
+                recovery,
+                records(),
+                devicesVersion,
+                devices.stored(),
+                last,
+                event);
+    }
+
+    static JobTable of(TableSnapshot snapshot) {
+        JobTable table = new JobTable();
+        table.devices.restore(snapshot.devices());
+        table.restore(snapshot.jobs());
+        table.fence = snapshot.fence();
+        table.schedulerAddress = snapshot.schedulerAddress();
+        table.schedulerName = snapshot.schedulerName();
+        table.expectsAlive = snapshot.expectsAlive();
+        table.mark = snapshot.mark();
+        table.restoredMs = snapshot.restoredMs();
+        table.recovery = snapshot.recovery();
+        table.devicesVersion = snapshot.devicesVersion();
+        return table.apply(snapshot.last());
+    }
+
+    // ---- events
+
     private void applyDeviceEvent(JobEvent event) {
-        if (event instanceof JobEvent.DevicesChanged changed) {
-            devices.apply(changed.change());
+        if (event instanceof JobEvent.DevicesChanged devicesChanged) {
+            devices.apply(devicesChanged.change());
+            devicesVersion = mark.clock();
+            changed.add(Fact.DEVICES);
         } else if (event instanceof JobEvent.KindChosen chosen) {
             chosenKinds.put(new JobId(chosen.job()), chosen.kind());
         } else if (event instanceof JobEvent.KindFound found) {
@@ -267,7 +505,8 @@ final class JobTable {
             unfinishedStarts.remove(new JobId(paused.job()));
             replace(paused.job(), job -> job.paused(paused));
         } else if (event instanceof JobEvent.Placed placed) {
-            replace(placed.job(), job -> job.withPlace(++placeCount));
+            mark = mark.withNextPlace();
+            replace(placed.job(), job -> job.withPlace(mark.placeCount()));
         } else if (event instanceof JobEvent.Overtook overtook) {
             overtakers.add(new JobId(overtook.job()));
             replace(
@@ -317,12 +556,15 @@ final class JobTable {
     }
 
     private void countWorkers(Job job, int workers) {
-        workerHours.set(job.id(), job.ownerName(), workers, lastEventMs);
+        workerHours.set(job.id(), job.ownerName(), workers, lastEventMs());
     }
 
     private void forgetOvertaking(JobId overtaken) {
         overtakers.removeIf(id -> find(id).overtaken().isEmpty());
         for (JobId id : overtakers) {
+            if (find(id).overtaken().contains(overtaken)) {
+                touch(id.value(), mark.clock());
+            }
             jobs.put(
                     id,
                     find(id).withOvertaken(find(id).overtaken().stream().filter(other -> !other.equals(overtaken))));

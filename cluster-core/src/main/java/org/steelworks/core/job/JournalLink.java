@@ -7,19 +7,25 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ChildFailed;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.Terminated;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.slf4j.LoggerFactory;
 import org.steelworks.core.database.Database;
 import org.steelworks.core.database.DatabaseErrorText;
 import org.steelworks.core.database.JournalProbe;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.schedule.SnapshotSchedule;
+import org.steelworks.core.witness.JournalMark;
+import org.steelworks.core.witness.JournalSite;
 
 /**
  * The job scheduler's connection to its journal, with one write in flight at a time. A failed journal is reopened with
@@ -47,6 +53,8 @@ final class JournalLink {
      */
     private static final int IN_DOUBT_TICKS = 16;
 
+    /** An empty database gets its tables after this many checks, because a dump may be about to fill it. */
+    private static final int CHECKS_BEFORE_CREATING = 5;
     /** The number of ticks between health checks of an idle journal. */
     private static final int PROBE_TICKS = 10;
 
@@ -55,8 +63,13 @@ final class JournalLink {
      *
      * @param onCommit runs once they are committed
      * @param asked the request that caused them, or null
+     * @param applied whether the table has them already, because they only repeat what was committed before
      */
-    record Write(List<JobEvent> events, Runnable onCommit, JobScheduler.Change asked) {}
+    record Write(List<JobEvent> events, Runnable onCommit, JobScheduler.Change asked, boolean applied) {
+        Write(List<JobEvent> events, Runnable onCommit, JobScheduler.Change asked) {
+            this(events, onCommit, asked, false);
+        }
+    }
 
     /** The backoff before the next attempt to open the journal has elapsed. */
     record Reopen() implements JobScheduler.Internal {}
@@ -65,7 +78,10 @@ final class JournalLink {
     record Stabilized() implements JobScheduler.Internal {}
 
     /** The result of a health check. The fault is empty if the database is healthy. */
-    record Probed(String fault) implements JobScheduler.Internal {}
+    record Probed(String fault, long latencyMs) implements JobScheduler.Internal {}
+
+    /** The result of the check before the journal is opened. The fault is empty if it may be opened. */
+    record Checked(String fault) implements JobScheduler.Internal {}
 
     /** The result of a lease check: whether the lease of the scheduler that took over the journal has expired. */
     record LeaseChecked(boolean leaseFree) implements JobScheduler.Internal {}
@@ -82,7 +98,23 @@ final class JournalLink {
     private final Database database;
     private final Clock clock;
     private final ActorRef<JobJournal.Reply> answers;
+    private final JournalSite site;
+    private final BooleanSupplier hasCompared;
+    private final SnapshotSchedule snapshots = new SnapshotSchedule();
+
     private ActorRef<JobJournal.Command> journal;
+    private JobJournal.OpenOptions options;
+    /** The committed state of the journal, or null before it has been opened. */
+    private JournalMark mark;
+
+    private long lastEvent;
+    /** The first event that the next health check looks for. */
+    private long uncheckedEvent;
+
+    private CompletableFuture<Void> pruning = CompletableFuture.completedFuture(null);
+    private int checksWithoutTables;
+    private long startedMs;
+    private long latencyMs = -1;
     private State state = State.DOWN;
     private Write write;
     private boolean asked;
@@ -95,7 +127,6 @@ final class JournalLink {
     private boolean stable = true;
     private boolean takenOver;
     private boolean leaseFree;
-    private long fence;
     private boolean inOutage;
     /** Whether the current outage is only a slow write, with no error so far. */
     private boolean slowWriteOnly;
@@ -107,8 +138,12 @@ final class JournalLink {
             ActorContext<JobScheduler.Command> context,
             TimerScheduler<JobScheduler.Command> timers,
             Database database,
+            JournalSite site,
+            BooleanSupplier hasCompared,
             Clock clock,
             ActorRef<JobJournal.Reply> answers) {
+        this.site = site;
+        this.hasCompared = hasCompared;
         this.context = context;
         this.timers = timers;
         this.database = database;
@@ -150,21 +185,55 @@ final class JournalLink {
         return context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
     }
 
-    /** @param heldFence the scheduler's fencing number, or 0 at start-up */
-    void open(long heldFence, boolean holdInterruptedJobs) {
+    void open() {
         state = State.OPENING;
-        long knownFence = takenOver ? 0 : heldFence;
+        List<JobEvent> inDoubtEvents = write == null ? List.of() : write.events();
+        options = new JobJournal.OpenOptions(takenOver ? null : mark, inDoubtEvents, Long.MAX_VALUE, site.nodeName());
         takenOver = false;
         leaseFree = false;
-        List<JobEvent> inDoubtEvents = write == null ? List.of() : write.events();
-        journal = context.spawnAnonymous(JobJournal.create(
-                new JobJournal.OpenOptions(knownFence, inDoubtEvents, holdInterruptedJobs), answers, clock));
+        if (!JournalProbe.appliesTo(database)) {
+            spawn();
+            return;
+        }
+        boolean createTables = checksWithoutTables >= CHECKS_BEFORE_CREATING;
+        context.pipeToSelf(
+                CompletableFuture.supplyAsync(
+                        () -> JournalProbe.checkBeforeOpening(database, createTables), blockingExecutor()),
+                (fault, error) -> new Checked(error == null ? fault : "cannot be queried: " + error.getMessage()));
+    }
+
+    void onChecked(Checked checked) {
+        checksWithoutTables = checked.fault().equals(JournalProbe.NO_TABLES) ? checksWithoutTables + 1 : 0;
+        if (checked.fault().isEmpty()) {
+            spawn();
+        } else {
+            state = State.DOWN;
+            markOutage(ReasonCode.JOURNAL_FAULT.of(database.redactedUrl(), checked.fault()));
+            reopenLater();
+        }
+    }
+
+    private void spawn() {
+        journal = context.spawnAnonymous(JobJournal.create(options, answers, clock));
         context.watch(journal);
     }
 
-    /** Whether the next write may begin. */
-    boolean ready() {
+    void onSnapshotDamaged(long older) {
+        context.getLog().warn("The job journal's newest snapshot cannot be read, so the one before it is used");
+        context.unwatch(journal);
+        context.stop(journal);
+        options = new JobJournal.OpenOptions(options.held(), options.inDoubtEvents(), older, options.nodeName());
+        spawn();
+    }
+
+    /** Whether the journal is open, and no write is in flight. */
+    boolean isIdle() {
         return state == State.READY;
+    }
+
+    /** Whether the next write may begin. Only a recovery writes before the witnesses have been compared. */
+    boolean ready() {
+        return isIdle() && hasCompared.getAsBoolean();
     }
 
     /** Whether the journal is closed, or has not answered a write for a whole tick. */
@@ -197,21 +266,66 @@ final class JournalLink {
     }
 
     void write(Write next) {
+        write(next, null);
+    }
+
+    private void write(Write next, TableSnapshot snapshot) {
         write = next;
         asked = next.asked() != null;
         writeTicks = 0;
+        startedMs = clock.millis();
         state = State.WRITING;
-        journal.tell(new JobJournal.Persist(next.events()));
+        if (next.events().stream().anyMatch(JournalLink::deletesAJob)) {
+            snapshots.onDeletion(startedMs);
+        }
+        journal.tell(new JobJournal.Persist(next.events(), snapshot));
     }
 
-    /**
-     * Marks the journal as open, and returns the write whose outcome was unknown, or null.
-     *
-     * @param fencingNumber the acquired fencing number
-     */
-    Write onOpened(long fencingNumber) {
+    private static boolean deletesAJob(JobEvent event) {
+        return event instanceof JobEvent.Deleted
+                || (event instanceof JobEvent.Recovered recovered
+                        && recovered.jobs().stream().anyMatch(job -> job.live() == null));
+    }
+
+    boolean isSnapshotDue(JobTable table) {
+        return snapshots.isDue(lastEvent, table.versions().size(), clock.millis());
+    }
+
+    void writeSnapshot(JobTable table) {
+        JobEvent.Alive event = new JobEvent.Alive(table.fence(), clock.millis());
+        snapshots.onTried(lastEvent + 1, clock.millis());
+        write(new Write(List.of(event), () -> {}, null), table.snapshot(event, lastEvent + 1));
+    }
+
+    /** Deletes what the older of the two snapshots covers. A failure leaves that to the next snapshot. */
+    void onSnapshotStored(long event, Set<String> deletedJobs) {
+        long older = snapshots.onStored(event);
+        uncheckedEvent = Math.max(uncheckedEvent, older + 1);
+        pruning = pruning.thenRunAsync(
+                () -> {
+                    try {
+                        site.prune(older, deletedJobs);
+                    } catch (SQLException | RuntimeException e) {
+                        LoggerFactory.getLogger(JobScheduler.class)
+                                .warn("Old events stay in the job journal: {}", DatabaseErrorText.of(e));
+                    }
+                },
+                blockingExecutor());
+    }
+
+    /** How long the last write or health check took, or -1 before the first. */
+    long latencyMs() {
+        return latencyMs;
+    }
+
+    /** Marks the journal as open, and returns the write whose outcome was unknown, or null. */
+    Write onOpened(JobJournal.Opened opened) {
         failures = 0;
-        fence = fencingNumber;
+        mark = opened.table().mark();
+        lastEvent = opened.lastEvent();
+        uncheckedEvent = lastEvent;
+        boolean damaged = opened.hasGap() || options.maxSnapshot() < Long.MAX_VALUE;
+        snapshots.onOpened(opened.snapshot(), damaged || opened.hasDeletion(), clock.millis());
         ticksUntilProbe = 1;
         if (outages > 0) {
             timers.startSingleTimer(new Stabilized(), STABLE_AFTER);
@@ -219,8 +333,18 @@ final class JournalLink {
         return completeWrite();
     }
 
-    /** Completes and returns the write in flight. */
-    Write completeWrite() {
+    /** Applies the write in flight to the table, unless that was done beforehand, and returns it. */
+    Write onPersisted(long event, JobTable table) {
+        lastEvent = event;
+        latencyMs = clock.millis() - startedMs;
+        if (!write.applied()) {
+            write.events().forEach(table::apply);
+        }
+        mark = table.mark();
+        return completeWrite();
+    }
+
+    private Write completeWrite() {
         Write done = write;
         write = null;
         state = State.READY;
@@ -268,17 +392,23 @@ final class JournalLink {
         }
         probing = true;
         ticksUntilProbe = PROBE_TICKS;
-        long fencingNumber = fence;
+        long fence = mark.term().fence();
+        long first = uncheckedEvent;
+        long last = lastEvent;
+        uncheckedEvent = last;
+        long probedMs = clock.millis();
         String node = context.getSystem().address().toString();
         context.pipeToSelf(
                 CompletableFuture.supplyAsync(
-                        () -> JournalProbe.renewLease(database, fencingNumber, node), blockingExecutor()),
-                (fault, error) -> new Probed(error == null ? fault : "cannot be queried: " + error.getMessage()));
+                        () -> JournalProbe.renewLease(database, fence, node, first, last), blockingExecutor()),
+                (fault, error) -> new Probed(
+                        error == null ? fault : "cannot be queried: " + error.getMessage(), clock.millis() - probedMs));
     }
 
     /** Handles a health check. If it failed, the journal is closed and reopened until the database recovers. */
     void onProbed(Probed probed) {
         probing = false;
+        latencyMs = probed.latencyMs();
         if (state == State.READY && !probed.fault().isEmpty()) {
             markOutage(ReasonCode.JOURNAL_FAULT.of(database.redactedUrl(), probed.fault()));
             state = State.DOWN;
@@ -287,21 +417,25 @@ final class JournalLink {
     }
 
     boolean owns(Terminated ended) {
-        return ended.getRef().path().equals(journal.path());
+        return journal != null && ended.getRef().path().equals(journal.path());
     }
 
     void onEnded(Terminated ended) {
         Throwable cause = ended instanceof ChildFailed failed ? failed.getCause() : null;
         state = State.DOWN;
-        stable = false;
-        outages++;
-        timers.cancel(new Stabilized());
         String ioError = ioErrorMessage(cause);
         if (!ioError.isEmpty()) {
             markOutage(ReasonCode.JOURNAL_REFUSES.of(database.redactedUrl(), ioError));
         } else if (!inOutage || slowWriteOnly) {
             markOutage(ReasonCode.JOURNAL_REFUSES.of(database.redactedUrl(), rootCauseMessage(cause)));
         }
+        reopenLater();
+    }
+
+    private void reopenLater() {
+        stable = false;
+        outages++;
+        timers.cancel(new Stabilized());
         long backoffMs = Math.min(MAX_BACKOFF.toMillis(), INITIAL_BACKOFF.toMillis() << Math.min(failures, 10));
         failures++;
         timers.startSingleTimer(new Reopen(), Duration.ofMillis(backoffMs));

@@ -21,9 +21,9 @@ record RunJournalEvents(ActiveRuns runs, Clock clock) {
             RunUpdate.Regrouped current = slot.group();
             JobEvent.Regrouped journalled = table.latestGeneration(id);
             long lostSteps = slot.unrecordedLostSteps();
-            if (current == null
-                    || table.find(id) == null
-                    || (lostSteps == 0 && current.generation() == (journalled == null ? 0 : journalled.generation()))) {
+            // A run whose own journal went back reports no generation until it has formed a new one.
+            long recorded = journalled == null ? 0 : journalled.generation();
+            if (current == null || table.find(id) == null || (lostSteps == 0 && current.generation() <= recorded)) {
                 continue;
             }
             long totalLostSteps = lostSteps + (journalled == null ? 0 : journalled.lostSteps());
@@ -31,7 +31,7 @@ record RunJournalEvents(ActiveRuns runs, Clock clock) {
                     table.fence(),
                     clock.millis(),
                     id.value(),
-                    current.generation(),
+                    Math.max(recorded, current.generation()),
                     current.members().size(),
                     totalLostSteps);
             return new JournalLink.Write(

@@ -35,6 +35,9 @@ public interface RunLauncher {
         return source.readWith(recipes);
     }
 
+    /** Fetches a job's folder if another control node has a newer copy. Called on a thread that may block. */
+    default void fetchFolder(Path dir) {}
+
     /** Whether other machines can join the cluster. If not, no job waits for a kind of device that it lacks. */
     default boolean isJoinable() {
         return true;

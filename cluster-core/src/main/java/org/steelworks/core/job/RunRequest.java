@@ -23,6 +23,7 @@ import org.steelworks.core.recipe.Recipe;
  * @param owner the token that submitted the job, or null for a local command
  * @param repair whether the job had succeeded, and was resumed to compute its doubtful steps again
  * @param arithmetic see {@link JobEvent.Submitted}. A run that has begun keeps its own version
+ * @param lastGeneration the newest generation that the job journal knows, or 0
  */
 public record RunRequest(
         JobId job,
@@ -38,7 +39,8 @@ public record RunRequest(
         JobInputs inputs,
         JobOwner owner,
         boolean repair,
-        Arithmetic arithmetic) {
+        Arithmetic arithmetic,
+        long lastGeneration) {
     /** Creates a request with no restriction on inputs. */
     public RunRequest(
             JobId job,
@@ -65,7 +67,8 @@ public record RunRequest(
                 null,
                 null,
                 false,
-                Arithmetic.NEWEST);
+                Arithmetic.NEWEST,
+                0);
     }
 
     public RunRequest withReplyTo(ActorRef<RunUpdate> newReplyTo) {
@@ -83,6 +86,7 @@ public record RunRequest(
                 inputs,
                 owner,
                 repair,
-                arithmetic);
+                arithmetic,
+                lastGeneration);
     }
 }

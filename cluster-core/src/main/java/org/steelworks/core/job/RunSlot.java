@@ -32,6 +32,7 @@ final class RunSlot {
     private RunCommand.Scale scale;
     private RunCommand.Slots slots;
     private DeviceKind foundKind;
+    private boolean resumes;
     private boolean unfit;
     private Reason pauseReason = Reason.NONE;
     private boolean pausing;
@@ -50,7 +51,6 @@ final class RunSlot {
     /**
      * @param runNumber an ID that is unique among this scheduler's runs
      * @param minWorkers the number of workers required before the first step
-     * @param actor the run's actor, or null if the run could not be started
      */
     RunSlot(
             long runNumber,
@@ -116,7 +116,7 @@ final class RunSlot {
             trust = next.trust();
         } else if (update instanceof RunUpdate.Measured next) {
             results = next.results();
-        } else if (!(update instanceof RunUpdate.AboutDevices)) {
+        } else if (!(update instanceof RunUpdate.AboutDevices || update instanceof RunUpdate.Fenced)) {
             result = update;
         }
     }
@@ -139,7 +139,13 @@ final class RunSlot {
         return results;
     }
 
-    void launchedWith(int workers) {
+    /** See {@link RunRequest#resume}. */
+    boolean resumes() {
+        return resumes;
+    }
+
+    void launchedWith(int workers, boolean resume) {
+        resumes = resume;
         scale = new RunCommand.Scale(workers);
     }
 
@@ -288,7 +294,8 @@ final class RunSlot {
         boolean withoutDataNodes = waitReason.is(ReasonCode.FEED_AWAITS_NODES)
                 || waitReason.is(ReasonCode.FEED_AWAITS_SHARDS)
                 || waitReason.is(ReasonCode.NO_DATA_NODE);
-        return withoutWorkers || withoutDataNodes || waitReason.is(ReasonCode.PREPARATION_QUEUED)
+        boolean waitsForItsTurn = waitReason.is(ReasonCode.PREPARATION_QUEUED) || waitReason.is(ReasonCode.FOLDER_HELD);
+        return withoutWorkers || withoutDataNodes || waitsForItsTurn
                 ? StartRule.Phase.WAITING
                 : StartRule.Phase.WORKING;
     }

@@ -66,6 +66,12 @@ public sealed interface RunUpdate {
     /** Every worker of the job's kind has refused it. See {@link RunCommand.Slots#hasAlternative}. */
     record Unfit() implements RunUpdate {}
 
+    /** The lock of the run's folder has this fencing number, which is above the scheduler's. The run has done nothing. */
+    record Fenced(long fence) implements RunUpdate {
+        /** A folder's owner can write any number into its lock. A larger one than this must not be reported. */
+        public static final long MAX = 1L << 50;
+    }
+
     /** An observation for the cluster's record of devices. */
     sealed interface AboutDevices extends RunUpdate {}
 

@@ -1,7 +1,10 @@
 package org.steelworks.core.job;
 
+import java.util.List;
 import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.witness.Recovery;
+import org.steelworks.core.witness.WitnessLink;
 
 /**
  * Reports whether jobs can be changed. Sent every 5 s and on each change to all actors registered under
@@ -13,5 +16,16 @@ import org.steelworks.core.reason.Reason;
  * @param sinceMs the wall-clock time at which this state began
  * @param devices the cluster's record of devices, or null until the journal has been read
  */
-public record SchedulerNotice(String node, boolean accepting, Reason reason, long sinceMs, DeviceReport devices)
-        implements JobMessage {}
+public record SchedulerNotice(
+        String node, boolean accepting, Reason reason, long sinceMs, DeviceReport devices, Journal journal)
+        implements JobMessage {
+    /**
+     * @param database its URL without secrets
+     * @param latencyMs how long its last write or health check took, or -1 before the first
+     * @param recovery the last time that the journal had gone back, or null
+     * @param problems the witnesses that do not take its changes
+     */
+    public record Journal(String database, long latencyMs, Recovery recovery, List<WitnessLink.Problem> problems) {
+        public static final Journal UNKNOWN = new Journal("", -1, null, List.of());
+    }
+}

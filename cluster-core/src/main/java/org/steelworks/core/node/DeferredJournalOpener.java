@@ -6,9 +6,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.steelworks.core.database.Database;
 import org.steelworks.core.database.JournalSchema;
 import org.steelworks.core.io.Daemons;
+import org.steelworks.core.job.JobSettings;
 
 /**
  * Opens the job journal in the background for a control node that starts while the database is down. The node still
@@ -28,7 +28,7 @@ final class DeferredJournalOpener {
      */
     static boolean open(NodeSettings settings) {
         try {
-            JournalSchema.ensure(settings.jobs().database());
+            JournalSchema.ensure(settings.jobs().database(), settings.jobs().witnessDirs());
             return true;
         } catch (JournalSchema.Unavailable e) {
             if (settings.seedNodes().isEmpty()) {
@@ -45,12 +45,12 @@ final class DeferredJournalOpener {
      * @param isClosed whether the node has shut down
      * @param onFailure receives the cause of a permanent failure
      */
-    static void retryInBackground(Database database, BooleanSupplier isClosed, Consumer<String> onFailure) {
+    static void retryInBackground(JobSettings jobs, BooleanSupplier isClosed, Consumer<String> onFailure) {
         Daemons.start("steel-late-journal", () -> {
             while (!isClosed.getAsBoolean()) {
                 try {
                     TimeUnit.MILLISECONDS.sleep(RETRY_INTERVAL.toMillis());
-                    JournalSchema.ensure(database);
+                    JournalSchema.ensure(jobs.database(), jobs.witnessDirs());
                     LOG.info("The job journal answers now");
                     return;
                 } catch (JournalSchema.Unavailable e) {

@@ -136,7 +136,7 @@ public final class Node implements AutoCloseable {
                     e);
         }
         if (!journalOpen) {
-            DeferredJournalOpener.retryInBackground(settings.jobs().database(), node::closing, node::onJournalCheck);
+            DeferredJournalOpener.retryInBackground(settings.jobs(), node::closing, node::onJournalCheck);
         }
         await(node, node.started, START_TIMEOUT);
         if (settings.roles().contains("control") && !settings.seedNodes().isEmpty()) {

@@ -26,6 +26,7 @@ import org.steelworks.core.spec.TrainSpec;
  * @param newChapter whether the user asked to continue on such workers. The request lasts until the next step is
  *     recorded
  * @param excludesFaulty whether the run may exclude a faulty worker from all other runs
+ * @param lastGeneration the newest generation that the job journal knows, or 0. The run's own journal may have gone back
  */
 public record RunAssignment(
         RunSetup setup,
@@ -35,7 +36,8 @@ public record RunAssignment(
         ClusterSpec.FingerprintMismatchPolicy otherMachines,
         boolean newChapter,
         boolean excludesFaulty,
-        Purpose purpose) {
+        Purpose purpose,
+        long lastGeneration) {
     public enum Purpose {
         TRAIN,
         /** A finished run computes its doubtful steps again. */
@@ -45,15 +47,22 @@ public record RunAssignment(
     }
 
     public RunAssignment withPurpose(Purpose next) {
-        return new RunAssignment(setup, plan, workers, fence, otherMachines, newChapter, excludesFaulty, next);
+        return new RunAssignment(
+                setup, plan, workers, fence, otherMachines, newChapter, excludesFaulty, next, lastGeneration);
+    }
+
+    public RunAssignment afterGeneration(long last) {
+        return new RunAssignment(setup, plan, workers, fence, otherMachines, newChapter, excludesFaulty, purpose, last);
     }
 
     public RunAssignment withExclusions(boolean enabled) {
-        return new RunAssignment(setup, plan, workers, fence, otherMachines, newChapter, enabled, purpose);
+        return new RunAssignment(
+                setup, plan, workers, fence, otherMachines, newChapter, enabled, purpose, lastGeneration);
     }
 
     public RunAssignment withNewChapter(boolean requested) {
-        return new RunAssignment(setup, plan, workers, fence, otherMachines, requested, excludesFaulty, purpose);
+        return new RunAssignment(
+                setup, plan, workers, fence, otherMachines, requested, excludesFaulty, purpose, lastGeneration);
     }
 
     /** Returns a copy that keeps its fingerprint and has no audits, because the ledger checks every step. */
@@ -66,7 +75,8 @@ public record RunAssignment(
                 ClusterSpec.FingerprintMismatchPolicy.WAIT,
                 false,
                 excludesFaulty,
-                Purpose.REPLAY);
+                Purpose.REPLAY,
+                lastGeneration);
     }
 
     /** Returns a copy for a run that began with this numerics version. */
@@ -79,7 +89,8 @@ public record RunAssignment(
                 otherMachines,
                 newChapter,
                 excludesFaulty,
-                purpose);
+                purpose,
+                lastGeneration);
     }
 
     /**
@@ -130,6 +141,6 @@ public record RunAssignment(
                 AuditSettings.of(spec),
                 spec.train().device() == TrainSpec.Device.CUDA ? IdleAdvice.of(spec) : null);
         return new RunAssignment(
-                setup, plan, workers, fence, spec.cluster().otherMachines(), false, false, Purpose.TRAIN);
+                setup, plan, workers, fence, spec.cluster().otherMachines(), false, false, Purpose.TRAIN, 0);
     }
 }

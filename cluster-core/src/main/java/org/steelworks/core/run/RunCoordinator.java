@@ -20,7 +20,9 @@ import org.apache.pekko.persistence.typed.javadsl.CommandHandler;
 import org.apache.pekko.persistence.typed.javadsl.Effect;
 import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
+import org.apache.pekko.persistence.typed.javadsl.RetentionCriteria;
 import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
+import org.steelworks.core.database.JournalRows;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.RunCommand;
@@ -46,7 +48,8 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     /** Closing the files may include a long upload. After this time, the scheduler may give the workers to other jobs. */
     private static final Duration SLOW_CLOSE = Duration.ofSeconds(5);
 
-    private static final String NAME_PREFIX = "run-";
+    /** The run's events are never deleted before its job is, so a damaged snapshot only makes the replay longer. */
+    private static final int EVENTS_PER_SNAPSHOT = 500;
 
     /**
      * The coordinator's messages. Other actors send {@link SchedulerCommand}, {@link DataChangePending}, {@link FeedMoved},
@@ -104,7 +107,8 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
             ActorRef<RunUpdate> parent,
             Clock clock,
             LongSupplier nanoTime) {
-        super(PersistenceId.ofUniqueId(NAME_PREFIX + assignment.setup().run()));
+        super(PersistenceId.ofUniqueId(
+                JournalRows.RUN_PREFIX + assignment.setup().run()));
         this.context = context;
         this.timers = timers;
         this.assignment = assignment;
@@ -146,6 +150,11 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     @Override
     public RunState emptyState() {
         return RunState.empty();
+    }
+
+    @Override
+    public RetentionCriteria retentionCriteria() {
+        return RetentionCriteria.snapshotEvery(EVENTS_PER_SNAPSHOT, 1);
     }
 
     @Override

@@ -99,7 +99,10 @@ final class RunDriver implements CoordinatorPort {
         if (chapters.current().fingerprint() != null) {
             startRecoveredRollback(chapters.current().fingerprint());
         }
-        if (state.plan() != null) {
+        if (assignment.lastGeneration()
+                > (state.plan() == null ? 0 : state.plan().generation().number())) {
+            stateMachine.takeover().skipGenerations(assignment.lastGeneration());
+        } else if (state.plan() != null) {
             boolean feedMoved = state.feed() != null && !state.feed().equals(feed.endpoint());
             stateMachine.takeover().recover(state.plan(), feedMoved);
         }

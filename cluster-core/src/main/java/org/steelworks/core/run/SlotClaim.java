@@ -1,5 +1,6 @@
 package org.steelworks.core.run;
 
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
@@ -22,7 +23,7 @@ public final class SlotClaim {
     }
 
     private final WorkerId worker;
-    private final String gpu;
+    private final Supplier<String> gpu;
     private final ActorRef<SlotProtocol.ToSlot> slot;
     private final boolean runsMayMove;
     private RunSetup setup;
@@ -34,7 +35,7 @@ public final class SlotClaim {
     /**
      * @param gpu see {@link SlotProtocol.Claimed#gpu}
      * @param runsMayMove whether a run may move from this node to one that does not share its folders */
-    public SlotClaim(WorkerId worker, String gpu, ActorRef<SlotProtocol.ToSlot> slot, boolean runsMayMove) {
+    public SlotClaim(WorkerId worker, Supplier<String> gpu, ActorRef<SlotProtocol.ToSlot> slot, boolean runsMayMove) {
         this.worker = worker;
         this.gpu = gpu;
         this.slot = slot;
@@ -61,7 +62,7 @@ public final class SlotClaim {
         setup = requested.setup();
         coordinator = requested.coordinator();
         orphaned = false;
-        coordinator.tell(new SlotProtocol.Claimed(worker, gpu, slot));
+        coordinator.tell(new SlotProtocol.Claimed(worker, gpu.get(), slot));
     }
 
     /** Takes over the claim of the slot's previous actor. No coordinator is known until the run claims the slot again. */

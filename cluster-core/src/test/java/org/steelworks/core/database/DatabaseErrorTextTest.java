@@ -18,7 +18,7 @@ class DatabaseErrorTextTest {
                 "jdbc:typo://steel:a@canary@127.0.0.1/jobs"
             })
     void shouldNameTheDatabaseWithoutItsPassword(String url) {
-        Database database = new Database(Database.Kind.POSTGRESQL, url, "steel", "canary", 1);
+        Database database = new Database(Database.Kind.POSTGRESQL, url, "steel", "canary", 1, null);
 
         assertThat(database.redactedUrl()).isEqualTo("jdbc:typo://127.0.0.1/jobs");
         assertThatThrownBy(() -> JournalSchema.ensure(database))

@@ -164,7 +164,7 @@ class ChangeRuleTest {
         assertChanges(
                 table,
                 ChangeRule.delete(table, new JobScheduler.Delete(JOB, false, null), NOW),
-                new JobEvent.Deleted(FENCE, NOW, ID));
+                new JobEvent.Deleted(FENCE, NOW, ID, false));
         assertChanges(
                 table,
                 ChangeRule.priority(table, new JobScheduler.SetPriority(JOB, -5, null), NOW),

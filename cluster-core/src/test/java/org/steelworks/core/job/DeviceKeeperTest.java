@@ -62,7 +62,7 @@ class DeviceKeeperTest {
 
     /** Starts a scheduler with one running job of each kind. A job's id is its kind. */
     private void start(String... kinds) {
-        table.apply(new JobEvent.SchedulerStarted(FENCE, 0, "n", true));
+        table.apply(new JobEvent.SchedulerStarted(FENCE, 0, "n", true, ""));
         RecipeReader recipes = new RecipeReader(path -> TestModels.small().build());
         scheduler = BehaviorTestKit.create(Behaviors.setup(context -> {
             runs = new ActiveRuns(context, recipes, new IdleLauncher(), false);

@@ -29,6 +29,7 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.TestModels;
+import org.steelworks.core.witness.JournalSite;
 
 /** Deletes a job's files while another job adds shards from them. The test decides when each of the two ends. */
 class FolderRequestsActorTest {
@@ -91,6 +92,7 @@ class FolderRequestsActorTest {
                 settings,
                 new RecipeReader(path -> TestModels.small().build()),
                 new Launcher(),
+                JournalSite.NONE,
                 Clock.systemUTC(),
                 () -> false,
                 UnaryOperator.identity()));

@@ -49,7 +49,7 @@ class JobChangesTest {
         dir = folder.resolve("run").toString();
         cluster = new AllocatorFixture(Policy.SHARE, true, folder.resolve("jobs"));
         table = cluster.table;
-        table.apply(new JobEvent.SchedulerStarted(FENCE, 0, "node", true));
+        table.apply(new JobEvent.SchedulerStarted(FENCE, 0, "node", true, ""));
         changes = new JobChanges(cluster.settings, Recipes.READER, request -> null, cluster.allocator, cluster.clock);
     }
 
@@ -261,8 +261,8 @@ class JobChangesTest {
         assertChanges(new JobScheduler.Scale(job, 2, null, null), job, new JobEvent.Limited(FENCE, now, id, 2));
         cluster.stop(job);
         assertChanges(new JobScheduler.Resume(job, null), job, new JobEvent.Resumed(FENCE, now, id, false));
-        assertChanges(new JobScheduler.Delete(job, true, null), job, new JobEvent.Deleted(FENCE, now, id));
-        assertChanges(new JobScheduler.FilesDeleted(job, null), job, new JobEvent.Deleted(FENCE, now, id));
+        assertChanges(new JobScheduler.Delete(job, true, null), job, new JobEvent.Deleted(FENCE, now, id, true));
+        assertChanges(new JobScheduler.FilesDeleted(job, null), job, new JobEvent.Deleted(FENCE, now, id, true));
     }
 
     @Test

@@ -38,6 +38,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.TestModels;
+import org.steelworks.core.witness.JournalSite;
 
 class JobSchedulerActorTest {
     private static final ModelSpec MODEL = TestModels.small().build();
@@ -98,6 +99,7 @@ class JobSchedulerActorTest {
                         return Behaviors.same();
                     });
                 }),
+                JournalSite.NONE,
                 clock,
                 () -> holdInterruptedJobs,
                 UnaryOperator.identity()));

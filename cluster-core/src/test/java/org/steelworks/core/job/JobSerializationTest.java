@@ -27,6 +27,8 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.testkit.ActorKits;
+import org.steelworks.core.witness.JournalMark;
+import org.steelworks.core.witness.Recovery;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class JobSerializationTest {
@@ -44,7 +46,7 @@ class JobSerializationTest {
 
     static Stream<JobEvent> events() {
         return Stream.of(
-                new JobEvent.SchedulerStarted(1, 2, "n", true),
+                new JobEvent.SchedulerStarted(1, 2, "n", true, ""),
                 new JobEvent.Submitted(
                         1,
                         2,
@@ -81,7 +83,7 @@ class JobSerializationTest {
                 new JobEvent.Interrupted(1, 2, "j"),
                 new JobEvent.Revised(1, 2, "j", "kind: x", "/d", 3, 4),
                 new JobEvent.Resumed(1, 2, "j", true),
-                new JobEvent.Deleted(1, 2, "j"),
+                new JobEvent.Deleted(1, 2, "j", false),
                 new JobEvent.PriorityChanged(1, 2, "j", 3),
                 new JobEvent.Widened(1, 2, "j", 3),
                 new JobEvent.Narrowed(1, 2, "j", 3),
@@ -109,6 +111,13 @@ class JobSerializationTest {
                                 false,
                                 List.of("GPU-1"))),
                 new JobEvent.Alive(1, 2),
+                new JobEvent.Recovered(
+                        1,
+                        2,
+                        List.of(new JobRecord("j", 3, null, new JobRecord.Deletion(4, "d", "o", true, "n"), null)),
+                        JournalMark.EMPTY.begin(1, 2).advance(3),
+                        5,
+                        Recovery.at(2).with(Recovery.Kind.DELETIONS, List.of("j"))),
                 new JobEvent.Scaled(1, 2, "j", 3));
     }
 
@@ -207,7 +216,15 @@ class JobSerializationTest {
         kit.serializationTestKit().verifySerialization(new JobAnswer.Usage(Map.of("", 1.5), Map.of("ada", 2L)), true);
         kit.serializationTestKit().verifySerialization(new JobAnswer.Suspended(List.of(new JobId("j"))), true);
         kit.serializationTestKit()
-                .verifySerialization(new SchedulerNotice("n", false, Reason.plain("why"), 7, DeviceReport.EMPTY), true);
+                .verifySerialization(
+                        new SchedulerNotice(
+                                "n",
+                                false,
+                                Reason.plain("why"),
+                                7,
+                                DeviceReport.EMPTY,
+                                SchedulerNotice.Journal.UNKNOWN),
+                        true);
         kit.serializationTestKit().verifySerialization(new JobScheduler.ListJobs(null, 3, replyTo), true);
         kit.serializationTestKit().verifySerialization(new JobAnswer.Accepted(view, true), true);
         kit.serializationTestKit().verifySerialization(new JobScheduler.GetRecipe(new JobId("j"), replyTo), true);

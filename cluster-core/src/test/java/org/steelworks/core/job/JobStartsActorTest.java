@@ -29,6 +29,7 @@ import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.TestModels;
+import org.steelworks.core.witness.JournalSite;
 
 /** Tests recovery of jobs that were still starting when the previous scheduler stopped. */
 class JobStartsActorTest {
@@ -78,6 +79,7 @@ class JobStartsActorTest {
                         return Behaviors.same();
                     });
                 },
+                JournalSite.NONE,
                 Clock.systemUTC(),
                 () -> false,
                 behavior -> Behaviors.monitor(JobScheduler.Command.class, schedulerMessages.getRef(), behavior)));

@@ -37,9 +37,9 @@ class JobTableTest {
 
     @Test
     void shouldIgnoreAndCountEventsOfAFencedScheduler() {
-        apply(new JobEvent.SchedulerStarted(FENCE + 1, 6, "new", true));
+        apply(new JobEvent.SchedulerStarted(FENCE + 1, 6, "new", true, ""));
 
-        apply(new JobEvent.Launched(FENCE, 7, ID, 1, 2), new JobEvent.SchedulerStarted(FENCE - 1, 8, "old", true));
+        apply(new JobEvent.Launched(FENCE, 7, ID, 1, 2), new JobEvent.SchedulerStarted(FENCE - 1, 8, "old", true, ""));
 
         assertThat(table.find(job).state()).isEqualTo(JobState.QUEUED);
         assertThat(table.fencedEvents()).isEqualTo(2);
@@ -50,7 +50,9 @@ class JobTableTest {
 
     @Test
     void shouldHaveNoAddressForASchedulerThatRecordedNone() {
-        apply(new JobEvent.SchedulerStarted(4, 6, "node", true), new JobEvent.SchedulerStarted(5, 7, null, false));
+        apply(
+                new JobEvent.SchedulerStarted(4, 6, "node", true, ""),
+                new JobEvent.SchedulerStarted(5, 7, null, false, ""));
 
         assertThat(table.schedulerAddress()).isEmpty();
     }
@@ -82,7 +84,7 @@ class JobTableTest {
 
     @Test
     void shouldDeleteAJobAndItsKeyWithoutReusingItsNumber() {
-        apply(new JobEvent.Deleted(FENCE, 6, ID));
+        apply(new JobEvent.Deleted(FENCE, 6, ID, false));
 
         assertThat(table.all()).isEmpty();
         assertThat(table.submission("key")).isNull();
@@ -109,7 +111,7 @@ class JobTableTest {
                     new JobEvent.StartsCounted(FENCE, 6, id, 2));
         }
 
-        apply(new JobEvent.Deleted(FENCE, 7, ID), new JobEvent.Assessed(FENCE, 8, ID, AUDITED));
+        apply(new JobEvent.Deleted(FENCE, 7, ID, false), new JobEvent.Assessed(FENCE, 8, ID, AUDITED));
 
         assertThat(recordsOf(job)).containsExactly(DeviceKind.ANY_GPU, null, null, Trust.UNKNOWN, false, 0);
         assertThat(recordsOf(other))
@@ -131,10 +133,10 @@ class JobTableTest {
     @Test
     void shouldIgnoreLateEventsOfADeletedJob() {
         apply(
-                new JobEvent.Deleted(FENCE, 6, ID),
+                new JobEvent.Deleted(FENCE, 6, ID, false),
                 new JobEvent.Launched(FENCE, 7, ID, 1, 2),
                 new JobEvent.Resumed(FENCE, 8, ID, false),
-                new JobEvent.Deleted(FENCE, 9, ID));
+                new JobEvent.Deleted(FENCE, 9, ID, false));
 
         assertThat(table.all()).isEmpty();
     }
@@ -205,7 +207,7 @@ class JobTableTest {
                 new JobEvent.Launched(FENCE, 6, overtaker, 1, 1),
                 new JobEvent.Overtook(FENCE, 6, overtaker, List.of(ID)),
                 new JobEvent.Stopped(FENCE, 7, overtaker, 0),
-                new JobEvent.Deleted(FENCE, 8, overtaker),
+                new JobEvent.Deleted(FENCE, 8, overtaker, false),
                 new JobEvent.Launched(FENCE, 9, ID, 1, 2));
 
         assertThat(table.all()).extracting(Job::state).containsExactly(JobState.STARTING);
@@ -216,13 +218,13 @@ class JobTableTest {
     @Test
     void shouldCountWorkerHoursWithoutDowntimeAndBeyondDeletion() {
         apply(
-                new JobEvent.SchedulerStarted(FENCE, 0, "n", true),
+                new JobEvent.SchedulerStarted(FENCE, 0, "n", true, ""),
                 new JobEvent.Launched(FENCE, HOUR, ID, 1, 4),
                 new JobEvent.Regrouped(FENCE, 3 * HOUR, ID, 2, 1, 0),
                 new JobEvent.Alive(FENCE, 4 * HOUR - JobEvent.Alive.INTERVAL_MS),
-                new JobEvent.SchedulerStarted(4, 50 * HOUR, "n", true),
+                new JobEvent.SchedulerStarted(4, 50 * HOUR, "n", true, ""),
                 new JobEvent.Stopped(4, 52 * HOUR, ID, 3),
-                new JobEvent.Deleted(4, 60 * HOUR, ID));
+                new JobEvent.Deleted(4, 60 * HOUR, ID, false));
 
         assertThat(hours(0, 99)).isEqualTo(Map.of("ada", 4.0 * 2 + 1 + 2));
         assertThat(hours(2, 51)).isEqualTo(Map.of("ada", 4.0 + 1 + 1));
@@ -231,10 +233,10 @@ class JobTableTest {
     @Test
     void shouldCountAShortOutageAndTheTimeOfASchedulerThatWritesNoSignOfLife() {
         apply(
-                new JobEvent.SchedulerStarted(FENCE, 0, "n", false),
+                new JobEvent.SchedulerStarted(FENCE, 0, "n", false, ""),
                 new JobEvent.Launched(FENCE, 0, ID, 1, 4),
-                new JobEvent.SchedulerStarted(4, 5 * HOUR, "n", true),
-                new JobEvent.SchedulerStarted(5, 5 * HOUR + 1000, "n", true));
+                new JobEvent.SchedulerStarted(4, 5 * HOUR, "n", true, ""),
+                new JobEvent.SchedulerStarted(5, 5 * HOUR + 1000, "n", true, ""));
 
         assertThat(hours(0, 6)).isEqualTo(Map.of("ada", 4.0 * 6));
     }
@@ -267,7 +269,7 @@ class JobTableTest {
 
     @Test
     void shouldAttributeAFolderToItsPresentJobOrElseToItsDeletedOne() {
-        apply(new JobEvent.Deleted(FENCE, 6, ID));
+        apply(new JobEvent.Deleted(FENCE, 6, ID, false));
         assertThat(table.ownersByFolder()).isEqualTo(Map.of("/d", "ada"));
 
         new TestJob("sft-0002").dir("/d").owner(new JobOwner("bob", 0, 0)).submitTo(table);

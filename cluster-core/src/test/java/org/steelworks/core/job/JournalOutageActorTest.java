@@ -40,6 +40,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.Faults;
+import org.steelworks.core.witness.JournalSite;
 
 /** Tests the job scheduler when its journal fails during an active run. */
 @Faults(55)
@@ -96,6 +97,7 @@ class JournalOutageActorTest {
                         throw new IllegalStateException("asked for " + command);
                     });
                 }),
+                JournalSite.NONE,
                 Clock.systemUTC(),
                 () -> false,
                 UnaryOperator.identity()));
@@ -242,7 +244,7 @@ class JournalOutageActorTest {
         sendSubmit("second");
         Awaitility.await().atMost(DEADLINE).until(() -> !failedOperations.isEmpty());
         storage.persistForRecovery(
-                PERSISTENCE_ID, List.of(new JobEvent.SchedulerStarted(7, 8, "pekko://steel@127.0.0.1:1", true)));
+                PERSISTENCE_ID, List.of(new JobEvent.SchedulerStarted(7, 8, "pekko://steel@127.0.0.1:1", true, "")));
 
         databaseMode = DatabaseMode.SERVES;
 

@@ -45,6 +45,7 @@ import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.TestModels;
+import org.steelworks.core.witness.JournalSite;
 
 /** Gives the real scheduler slots of two kinds. The test plays the slots and the runs. */
 class KindsActorTest {
@@ -135,6 +136,7 @@ class KindsActorTest {
                 settings,
                 new RecipeReader(path -> TestModels.small().build()),
                 launcher,
+                JournalSite.NONE,
                 time.withZone(ZoneOffset.UTC),
                 () -> false,
                 UnaryOperator.identity()));

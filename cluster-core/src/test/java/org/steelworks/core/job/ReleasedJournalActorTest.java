@@ -39,7 +39,9 @@ class ReleasedJournalActorTest {
         try {
             TestProbe<JobJournal.Reply> owner = kit.createTestProbe(JobJournal.Reply.class);
             kit.spawn(JobJournal.create(
-                    new JobJournal.OpenOptions(0, List.of(), false), owner.getRef(), Clock.systemUTC()));
+                    new JobJournal.OpenOptions(null, List.of(), Long.MAX_VALUE, ""),
+                    owner.getRef(),
+                    Clock.systemUTC()));
 
             JobTable table = ((JobJournal.Opened) owner.receiveMessage(Duration.ofSeconds(20))).table();
 

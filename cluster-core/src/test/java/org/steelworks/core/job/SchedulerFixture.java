@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -19,6 +20,7 @@ import org.steelworks.core.database.JournalSchema;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.testkit.ActorKits;
+import org.steelworks.core.witness.JournalSite;
 
 /** A test fixture that runs a job scheduler with a real database and no-op runs. */
 final class SchedulerFixture implements AutoCloseable {
@@ -37,6 +39,11 @@ final class SchedulerFixture implements AutoCloseable {
 
     /** @param cluster the actor system's name. Different names simulate separate clusters */
     SchedulerFixture(Config root, Path folder, String cluster) throws IOException {
+        this(root, folder, cluster, kit -> JournalSite.NONE);
+    }
+
+    SchedulerFixture(Config root, Path folder, String cluster, Function<ActorTestKit, JournalSite> site)
+            throws IOException {
         this.folder = folder;
         Files.createDirectories(folder.resolve("raw"));
         JobSettings settings = JobSettings.from(root, folder);
@@ -55,6 +62,7 @@ final class SchedulerFixture implements AutoCloseable {
                     launches.getRef().tell(request);
                     return Behaviors.ignore();
                 }),
+                site.apply(kit),
                 Clock.systemUTC(),
                 () -> false,
                 UnaryOperator.identity()));
@@ -90,6 +98,11 @@ final class SchedulerFixture implements AutoCloseable {
     JobState state(JobId job) {
         scheduler.tell(new JobScheduler.Get(job, answers.getRef()));
         return ((JobAnswer.Found) answers.receiveMessage(DEADLINE)).job().state();
+    }
+
+    JobAnswer ask(Function<ActorRef<JobAnswer>, JobScheduler.Command> request) {
+        scheduler.tell(request.apply(answers.getRef()));
+        return answers.receiveMessage(DEADLINE);
     }
 
     @Override

@@ -30,6 +30,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.TestModels;
+import org.steelworks.core.witness.JournalSite;
 
 /** Moves workers through the real scheduler and its journal. The test plays the runs. */
 class SharingActorTest {
@@ -75,6 +76,7 @@ class SharingActorTest {
                     launches.put(request.job(), new Launch(request, commands));
                     return SchedulerFixture.withoutSlots(commands);
                 },
+                JournalSite.NONE,
                 Clock.systemUTC(),
                 () -> false,
                 UnaryOperator.identity()));

@@ -44,6 +44,7 @@ import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.TestModels;
+import org.steelworks.core.witness.JournalSite;
 
 /**
  * Tests job commands during failure recovery. A job is stopped, resumed and deleted in random order while workers die,
@@ -111,6 +112,7 @@ class JobsInRecoveryActorTest {
                 settings,
                 new RecipeReader(path -> MODEL),
                 this::run,
+                JournalSite.NONE,
                 Clock.systemUTC(),
                 () -> false,
                 UnaryOperator.identity()));

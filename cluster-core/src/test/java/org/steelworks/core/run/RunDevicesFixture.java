@@ -88,7 +88,7 @@ final class RunDevicesFixture implements RunEnvironment {
                 .training();
         RunSetup setup = new RunSetup(new RunId(JOB), spec.model().spec(), spec.train(), 64, "", "", 0, 0, objective);
         return new RunAssignment(
-                setup, null, 3, FENCE, ClusterSpec.FingerprintMismatchPolicy.WAIT, false, excludesFaulty, purpose);
+                setup, null, 3, FENCE, ClusterSpec.FingerprintMismatchPolicy.WAIT, false, excludesFaulty, purpose, 0);
     }
 
     DeviceHistory storedHistory() {

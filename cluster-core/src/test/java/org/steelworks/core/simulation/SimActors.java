@@ -91,6 +91,10 @@ public final class SimActors {
         return NODES.get(0);
     }
 
+    int number() {
+        return node;
+    }
+
     /** The system of the other control node. */
     SimActors other() {
         return NODES.get(1 - node);

@@ -29,6 +29,7 @@ import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.schedule.Policy;
 import org.steelworks.core.simulation.invariant.Invariant;
+import org.steelworks.core.witness.WitnessLink;
 
 /**
  * The process of the control node. It runs the production scheduler, and through it the launchers and coordinators.
@@ -109,7 +110,7 @@ public final class SimControlNode {
         up = true;
         world.note(() -> "the control node starts");
         JobSettings settings = new JobSettings(
-                new Database(Database.Kind.H2, "jdbc:h2:mem:simulated", "", "", 1),
+                new Database(Database.Kind.H2, "jdbc:h2:mem:simulated", "", "", 1, null),
                 JOBS_DIR,
                 false,
                 policy,
@@ -117,8 +118,15 @@ public final class SimControlNode {
                 16,
                 MAX_RUN_RESTARTS,
                 Duration.ofSeconds(1));
+        int node = actors.number();
         actors.inGuardian(context -> scheduler = context.spawnAnonymous(JobScheduler.create(
-                settings, SimLauncher.RECIPES, new SimLauncher(world), clock, () -> false, this::failingOnException)));
+                settings,
+                SimLauncher.RECIPES,
+                new SimLauncher(world),
+                world.witnesses.start(context, node),
+                clock,
+                () -> false,
+                this::failingOnException)));
         actors.run();
         listings = List.of();
         onListingChanged();
@@ -290,10 +298,18 @@ public final class SimControlNode {
         }
     }
 
+    /** Makes the other control node the one that starts after a {@link #kill}. */
+    void startOnTheOtherNode() {
+        actors = actors.other();
+        actors.enter(world);
+    }
+
     /** Stops all actors. Whatever they do from now on has no effect. */
     private void stop() {
         if (up) {
             endProcess();
+            List<WitnessLink.Address> witnesses = world.witnesses.actors();
+            actors.inGuardian(context -> witnesses.forEach(witness -> context.stop(witness.actor())));
             stopActors(actors, scheduler);
             world.user.onConnectionLost();
         }

@@ -103,6 +103,9 @@ public final class SimJob {
     public final Set<Long> chapterEnds = new HashSet<>();
 
     int feedPort = 1;
+    /** Whether the run's journal has lost a generation, so that its workers' state may be given up. */
+    public boolean runJournalWentBack;
+
     public int crashes;
     int generations;
     int rollbacks;
@@ -199,7 +202,8 @@ public final class SimJob {
                 ClusterSpec.FingerprintMismatchPolicy.CHAPTER,
                 request.newChapter(),
                 world.sharedDevice.excludesFaulty,
-                request.repair() ? RunAssignment.Purpose.REPAIR : RunAssignment.Purpose.TRAIN);
+                request.repair() ? RunAssignment.Purpose.REPAIR : RunAssignment.Purpose.TRAIN,
+                request.lastGeneration());
     }
 
     /** Returns the undisturbed run with the data of a generation. */
@@ -258,6 +262,7 @@ public final class SimJob {
     void publish(long step, SimState state, Fingerprint fingerprint, boolean timed) {
         world.observe(each -> each.onCheckpoint(this, step, state));
         checkpoints.put(step, state);
+        world.witnesses.onCheckpoint(this, step);
         checkpointFingerprint = fingerprint;
         if (timed) {
             timedCheckpoints.add(step);

@@ -15,8 +15,10 @@ import java.util.stream.IntStream;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.h2.store.fs.FileBaseDefault;
 import org.steelworks.core.database.JournalReserve;
+import org.steelworks.core.database.JournalRows;
 import org.steelworks.core.job.JobEvent;
 import org.steelworks.core.run.RunEvent;
+import org.steelworks.core.witness.JournalMark;
 
 /**
  * The journal's database. It writes one byte for each commit through the production code of the journal's file, and a
@@ -98,7 +100,10 @@ final class SimJournal {
     /** Fails the write if another writer has used its first sequence number. */
     private boolean tryCommit(List<PersistentRepr> events, SimActors writer, CompletableFuture<Void> done) {
         int stored = eventsOf(events.get(0).persistenceId()).size();
-        if (events.get(0).sequenceNr() > stored) {
+        if (events.get(0).sequenceNr() > stored + 1) {
+            done.completeExceptionally(new IOException("the connection ended when the database was replaced"));
+            return false;
+        } else if (events.get(0).sequenceNr() > stored) {
             commit(events);
             report(events, world.control.isSuperseded(writer));
             return true;
@@ -144,6 +149,10 @@ final class SimJournal {
             world.observe(each -> each.onJobWrite(jobEvents.get(0), bySuperseded));
             world.observe(each -> each.onJobEvents(world, jobEvents));
             jobEvents.forEach(world.sharedDevice::onJobEvent);
+            world.countIf(
+                    jobEvents.get(0) instanceof JobEvent.Recovered recovered
+                            && !recovered.jobs().isEmpty(),
+                    Situation.JOB_RECOVERED);
         }
     }
 
@@ -155,7 +164,37 @@ final class SimJournal {
 
     void onPowerCut() {
         file.implTruncate(world.random.nextLong(file.flushed, file.size() + 1));
-        commits.subList((int) file.size(), commits.size()).clear();
+        dropAfter((int) file.size());
+    }
+
+    /** Loses the latest commits, or all of them, as a promoted standby or a restored dump does. */
+    void goBack() {
+        int kept = world.random.nextInt(4) == 0 ? 0 : world.random.nextInt(commits.size() + 1);
+        commits.subList(kept, commits.size()).stream()
+                .map(events -> events.get(0).persistenceId())
+                .filter(id -> id.startsWith(RUN_PREFIX))
+                .forEach(id -> world.job(id.substring(RUN_PREFIX.length())).runJournalWentBack = true);
+        writing.forEach(write -> write.done.completeExceptionally(new IOException("the database was replaced")));
+        file.implTruncate(kept);
+        dropAfter(kept);
+        world.count(Situation.JOURNAL_WENT_BACK);
+        world.note(() -> "the journal goes back to commit " + kept);
+        long fence =
+                events(JobEvent.class).stream().mapToLong(JobEvent::fence).max().orElse(0);
+        world.observe(each -> each.onJournalWentBack(fence));
+    }
+
+    /** Whether the scheduler's last stored event is the last one of this term. */
+    boolean endsAt(JournalMark.Term term) {
+        List<PersistentRepr> events = eventsOf(JournalRows.SCHEDULER);
+        return events.size() >= term.events()
+                && events.get(events.size() - (int) term.events()).payload() instanceof JobEvent.SchedulerStarted first
+                && first.fence() == term.fence()
+                && first.atMs() == term.startedMs();
+    }
+
+    private void dropAfter(int count) {
+        commits.subList(count, commits.size()).clear();
         eventsById.clear();
         commits.forEach(events -> eventsOf(events.get(0).persistenceId()).addAll(events));
     }

@@ -56,6 +56,8 @@ public final class SimWorld {
     public final SimLinks links = new SimLinks(this);
     final SimJournal journal = new SimJournal(this);
     public final SimControlNode control = new SimControlNode(this);
+    public final SimWitnesses witnesses = new SimWitnesses(this);
+    final SimTokens tokens = new SimTokens(this);
     public final SimUser user = new SimUser(this);
     final SimCards cards = new SimCards(this);
     final SimFaults faults = new SimFaults(this);

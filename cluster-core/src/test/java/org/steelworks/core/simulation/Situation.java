@@ -2,6 +2,12 @@ package org.steelworks.core.simulation;
 
 /** What schedules must reach now and then, so that the simulation keeps testing it. */
 enum Situation {
+    JOURNAL_WENT_BACK,
+    DISK_WENT_BACK,
+    JOB_RECOVERED,
+    REVOCATION_RESTORED,
+    /** A node begins to lead while the two disks have different checkpoints. */
+    RESULT_ELSEWHERE,
     /** Every holder of a bucket was lost. */
     CHECKPOINT_FALLBACK,
     FRAME_OF_ANOTHER_GENERATION,

@@ -347,6 +347,17 @@ public enum ReasonCode {
     QUESTIONS_DIFFER("the scores are those of {0} and {1} questions, the counts those of the {2} that both were asked"),
 
     // The job journal and nodes that cannot join
+    RECOVERED_JOBS("recovered jobs: {0}"),
+    RECOVERED_DELETIONS("deleted again: {0}"),
+    RECOVERED_DEVICES("recovered findings about devices: {0}"),
+    RECOVERED_REVOCATIONS("revoked again: {0}"),
+    BACKUP_RESTORED("a backup of {0} was restored, so later jobs and revocations may be missing"),
+    FOLDERS_ARE_LATER("a later scheduler has used the folders of these jobs, so their states may be out of date: {0}"),
+    FOLDERS_WITHOUT_JOB("these folders have no job: {0}"),
+    JOBS_NOT_RECOVERED("these jobs could not be recovered: {0}"),
+    KNOWN_UNTIL("no copy has a change after {0}, so later changes may be missing"),
+    FOLDER_HELD("the job waits for the lock of its folder, which {0} holds. If that process hangs, end it"),
+    DRIVER_HANGS("the GPU driver has not answered for {0} s"),
     JOURNAL_SILENT("the job journal ({0}) does not answer"),
     JOURNAL_REFUSES("the job journal ({0}) accepts no writes: {1}"),
     JOURNAL_FAULT("the job journal ({0}) {1}"),

@@ -42,6 +42,14 @@ public final class CoordinatorRecovery {
     }
 
     /**
+     * Replaces {@link #recover} if the run's journal has lost its newest generations. Their numbers are not used again.
+     */
+    public void skipGenerations(long last) {
+        run.generations.skipTo(last);
+        run.history.recover();
+    }
+
+    /**
      * Restores the durable state of data changes. Must be called before any input other than {@link #recover}.
      *
      * @param hasPending whether some changes have not been assigned a step yet

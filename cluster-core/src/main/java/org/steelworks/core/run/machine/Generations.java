@@ -69,6 +69,11 @@ final class Generations {
         journalled = number;
     }
 
+    void skipTo(long last) {
+        number = last;
+        journalled = last;
+    }
+
     private void setPlan(GenerationPlan current) {
         plan = current;
         memberSet = new HashSet<>(members());

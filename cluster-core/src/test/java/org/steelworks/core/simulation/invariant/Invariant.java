@@ -18,6 +18,7 @@ import org.steelworks.core.simulation.SimUser;
 import org.steelworks.core.simulation.SimWorker;
 import org.steelworks.core.simulation.SimWorld;
 import org.steelworks.core.step.Item;
+import org.steelworks.core.witness.RevocationRule;
 
 /**
  * One promise of the product. The models report what happens through {@link SimWorld#observe}, and an invariant overrides
@@ -42,6 +43,10 @@ public interface Invariant {
                 new RollbacksHaveACause(),
                 new RequestsAreKept(),
                 new OneSchedulerHasTheJournal(),
+                new NoIdHasTwoJobs(),
+                new NoRunWorksWithoutAJob(),
+                new RevokedTokensStayRevoked(),
+                new NoResultIsOlderThanItsJob(),
                 new NoWorkerIdles(),
                 new JobStaysWithinItsMaximum(),
                 new HigherPriorityStartsFirst(),
@@ -84,6 +89,13 @@ public interface Invariant {
 
     /** An event of the job's coordinator is stored. The models have not seen it yet. */
     default void onRunEvent(SimJob job, RunEvent event) {}
+
+    /** The journal has lost its latest writes. {@code fence} is the highest fencing number that it still has. */
+    default void onJournalWentBack(long fence) {}
+
+    /** A control node has exchanged its tokens with the database. */
+    default void onTokensSynchronized(
+            RevocationRule.Known before, RevocationRule.Known after, RevocationRule.Known database) {}
 
     // ---- users
 

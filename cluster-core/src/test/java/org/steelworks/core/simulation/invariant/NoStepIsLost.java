@@ -110,9 +110,11 @@ final class NoStepIsLost implements Invariant {
         require(onlyCopies.isEmpty(), () -> job.id + " releases the last copy of step " + newest + ": " + reason);
     }
 
-    /** Whether files were lost, or the workers' state is suspect. */
+    /** Whether files or generations were lost, or the workers' state is suspect. */
     private static boolean isExcused(SimJob job) {
-        return job.ledger.size() < job.maxStepAtFileLoss || job.devices.record.rollback() != null;
+        return job.runJournalWentBack
+                || job.ledger.size() < job.maxStepAtFileLoss
+                || job.devices.record.rollback() != null;
     }
 
     /** Returns the newest decided step among workers that have been responsive for so long, or -1 if they lack a bucket. */

@@ -1,10 +1,12 @@
 package org.steelworks.core.simulation.invariant;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.steelworks.core.job.JobEvent;
 import org.steelworks.core.run.RunEvent;
 import org.steelworks.core.simulation.SimJob;
+import org.steelworks.core.simulation.SimWorld;
 
 /**
  * A scheduler writes only under the newest fencing number, and each number is taken once. A superseded scheduler writes
@@ -28,6 +30,17 @@ final class OneSchedulerHasTheJournal implements Invariant {
                 first instanceof JobEvent.SchedulerStarted ? first.fence() > fence : first.fence() == fence,
                 () -> first + " follows the fencing number " + fence);
         fence = first.fence();
+    }
+
+    /** A recovery may end with the start of a term. */
+    @Override
+    public void onJobEvents(SimWorld world, List<JobEvent> events) {
+        fence = events.get(events.size() - 1).fence();
+    }
+
+    @Override
+    public void onJournalWentBack(long remaining) {
+        fence = remaining;
     }
 
     @Override

@@ -83,6 +83,10 @@ final class Registrar {
         return current(latest);
     }
 
+    List<String> takeRestoredRevocations() {
+        return registry.takeRestoredRevocations();
+    }
+
     Answer handle(Request request, Optional<MachineCertificate> peer, InetAddress peerAddress) {
         try {
             if (request instanceof Check check) {

@@ -6,8 +6,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.steelworks.core.node.Dismissals;
 import org.steelworks.core.node.MachineCertificate;
 import org.steelworks.core.node.Revocations;
@@ -142,6 +144,58 @@ record Registry(
 
     Registry withDataKeys(List<String> keys) {
         return new Registry(version + 1, enrolled, named, uses, revokedInvitations, revoked, keys, latestNumber);
+    }
+
+    /**
+     * Returns this registry if it is no older than one that a node has seen. Otherwise the database has gone back, and
+     * may have changed since, so the result has the facts of both.
+     */
+    Registry restoredFrom(Registry seen) {
+        if (version >= seen.version && seen.revokedSince(this).isEmpty()) {
+            return this;
+        }
+        Revocations allRevoked = revoked.merge(seen.revoked);
+        Map<String, Machine> machines = new HashMap<>(seen.enrolled);
+        // The node has seen an ephemeral machine with a lower number dismissed.
+        enrolled.forEach((name, machine) -> {
+            if (!machine.ephemeral() || machine.number() > seen.latestNumber) {
+                machines.merge(name, machine, (one, other) -> one.issued().isAfter(other.issued()) ? one : other);
+            }
+        });
+        machines.entrySet().removeIf(entry -> !entry.getValue()
+                .issued()
+                .isAfter(allRevoked.times().getOrDefault(entry.getKey(), Instant.MIN)));
+        Set<String> names = new HashSet<>(seen.named);
+        named.stream()
+                .filter(name -> Objects.equals(
+                        revoked.times().get(name), allRevoked.times().get(name)))
+                .forEach(names::add);
+        Map<String, Integer> allUses = new HashMap<>(seen.uses);
+        uses.forEach((invitation, count) -> allUses.merge(invitation, count, Math::max));
+        Set<String> invitations = new HashSet<>(seen.revokedInvitations);
+        invitations.addAll(revokedInvitations);
+        return new Registry(
+                Math.max(version, seen.version) + 1,
+                machines,
+                names,
+                allUses,
+                invitations,
+                allRevoked,
+                version > seen.version && !dataKeys.isEmpty() ? dataKeys : seen.dataKeys,
+                Math.max(latestNumber, seen.latestNumber));
+    }
+
+    /** Names the machines and invitations that are revoked here, but not in the other registry. */
+    List<String> revokedSince(Registry other) {
+        return Stream.concat(
+                        revoked.times().entrySet().stream()
+                                .filter(entry -> entry.getValue()
+                                        .isAfter(other.revoked.times().getOrDefault(entry.getKey(), Instant.MIN)))
+                                .map(entry -> "machine " + entry.getKey()),
+                        revokedInvitations.stream()
+                                .filter(id -> !other.revokedInvitations.contains(id))
+                                .map(id -> "invitation " + id))
+                .toList();
     }
 
     private static Set<String> with(Set<String> set, String value) {

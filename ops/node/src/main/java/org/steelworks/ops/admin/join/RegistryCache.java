@@ -1,7 +1,11 @@
 package org.steelworks.ops.admin.join;
 
 import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.LoggerFactory;
 import org.steelworks.ops.admin.join.RegistryClient.Refusal;
 
 /** A control node's copy of the {@link Registry}. A change is stored before it is visible. Thread-safe. */
@@ -12,6 +16,8 @@ final class RegistryCache {
     private static final int MAX_ATTEMPTS = 100;
 
     private final RegistryDatabase database;
+    private final Set<String> restoredRevocations = new TreeSet<>();
+    private long rememberedVersion;
     private volatile Registry registry;
     private volatile long lastReadNs;
 
@@ -40,15 +46,43 @@ final class RegistryCache {
     }
 
     synchronized Registry change(Change change) throws IOException {
+        Registry known = registry == null ? database.remembered() : registry;
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-            registry = database.read(registry == null ? Registry.EMPTY : registry);
-            lastReadNs = System.nanoTime();
-            Registry next = change.apply(registry);
-            if (next.version() == registry.version() || database.replace(next)) {
-                registry = next;
-                return next;
+            Registry stored = database.read(registry == null ? Registry.EMPTY : known);
+            Registry current = stored.restoredFrom(known);
+            if (current.version() != stored.version()) {
+                if (!database.replace(stored.version(), current)) {
+                    continue;
+                }
+                restoredRevocations.addAll(current.revokedSince(stored));
+            }
+            known = adopt(current);
+            Registry next = change.apply(current);
+            if (next.version() == current.version() || database.replace(current.version(), next)) {
+                return adopt(next);
             }
         }
         throw new IOException("other control nodes keep changing the registry (try again)");
+    }
+
+    private Registry adopt(Registry next) {
+        registry = next;
+        lastReadNs = System.nanoTime();
+        if (rememberedVersion != next.version()) {
+            try {
+                database.remember(next);
+                rememberedVersion = next.version();
+            } catch (IOException e) {
+                LoggerFactory.getLogger(RegistryCache.class).debug("the next change stores the registry's copy", e);
+            }
+        }
+        return next;
+    }
+
+    /** Returns the revocations that the database had lost, once. */
+    synchronized List<String> takeRestoredRevocations() {
+        List<String> names = List.copyOf(restoredRevocations);
+        restoredRevocations.clear();
+        return names;
     }
 }

@@ -3,17 +3,18 @@ package org.steelworks.ops.admin.join;
 import static org.steelworks.ops.admin.join.JoinJson.JSON;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.Properties;
 import org.steelworks.core.database.Database;
+import org.steelworks.core.witness.FactFolder;
 
 /**
- * Stores the {@link Registry} as one row in the job database, which all control nodes share. Each call opens a
+ * Stores the {@link Registry} as one row in the job database, which all control nodes share, and in each node's folder. Each call opens a
  * connection and blocks for at most about 8 s. Not thread-safe.
  */
 final class RegistryDatabase {
@@ -25,13 +26,32 @@ final class RegistryDatabase {
         this.database = database;
     }
 
+    /** Returns the registry that this node has last seen, or an empty one. */
+    Registry remembered() throws IOException {
+        return database.nodeDir() != null && Files.exists(copy())
+                ? JSON.readValue(copy().toFile(), Registry.class)
+                : Registry.EMPTY;
+    }
+
+    /** Keeps a copy in the node's folder, in case the database goes back in time. */
+    void remember(Registry registry) throws IOException {
+        if (database.nodeDir() != null) {
+            FactFolder.in(database.nodeDir()).create();
+            Secrets.replace(copy(), JSON.writeValueAsBytes(registry));
+        }
+    }
+
+    private Path copy() {
+        return database.nodeDir().resolve(FactFolder.NAME).resolve("machines.json");
+    }
+
     boolean shared() {
         return database.shared();
     }
 
     /** Reads the stored registry. Returns {@code cached} if the stored version is the same. */
     Registry read(Registry cached) throws IOException {
-        try (Connection connection = connect()) {
+        try (Connection connection = database.connect()) {
             if (!hasTable(connection)) {
                 return Registry.EMPTY;
             }
@@ -52,12 +72,11 @@ final class RegistryDatabase {
     }
 
     /** Stores the next version of the registry. Returns false if another control node has updated it concurrently. */
-    boolean replace(Registry next) throws IOException {
-        String sql = next.version() == 1
+    boolean replace(long storedVersion, Registry next) throws IOException {
+        String sql = storedVersion == 0
                 ? "INSERT INTO steel_machines (content, revision, id) VALUES (?, ?, 1)"
-                : "UPDATE steel_machines SET content = ?, revision = ? WHERE id = 1 AND revision = "
-                        + (next.version() - 1);
-        try (Connection connection = connect()) {
+                : "UPDATE steel_machines SET content = ?, revision = ? WHERE id = 1 AND revision = " + storedVersion;
+        try (Connection connection = database.connect()) {
             if (!hasTable(connection)) {
                 try (Statement create = connection.createStatement()) {
                     create.execute("CREATE TABLE IF NOT EXISTS steel_machines"
@@ -82,17 +101,6 @@ final class RegistryDatabase {
         try (ResultSet tables = connection.getMetaData().getTables(null, connection.getSchema(), name, null)) {
             return tables.next();
         }
-    }
-
-    private Connection connect() throws SQLException {
-        Properties login = new Properties();
-        login.setProperty("user", database.user());
-        login.setProperty("password", database.password());
-        if (database.kind() == Database.Kind.POSTGRESQL) {
-            login.setProperty("connectTimeout", "3");
-            login.setProperty("socketTimeout", "5");
-        }
-        return DriverManager.getConnection(database.url(), login);
     }
 
     /** The message goes to other machines, so it omits the database's address. */

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -17,6 +18,7 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.database.Database;
+import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.node.Dismissals;
 import org.steelworks.core.node.PeerCertificates;
 import org.steelworks.core.node.Revocations;
@@ -151,6 +153,7 @@ public final class RegistryService implements AutoCloseable {
             store(registrar == null ? fetch() : registrar.fetchLocal(storedVersion));
             if (system != null) {
                 PeerCertificates.of(system.get()).downRevoked();
+                reportRestoredRevocations();
             }
             if (cluster != null) {
                 registrar.dismissAbsent(cluster, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
@@ -168,6 +171,13 @@ public final class RegistryService implements AutoCloseable {
             if (!executor.isShutdown()) {
                 var unused = executor.schedule(this::poll, pollIntervalMs, TimeUnit.MILLISECONDS);
             }
+        }
+    }
+
+    private void reportRestoredRevocations() {
+        List<String> names = registrar == null ? List.of() : registrar.takeRestoredRevocations();
+        if (!names.isEmpty()) {
+            system.get().classicSystem().eventStream().publish(new JobScheduler.RevocationsRestored(names));
         }
     }
 

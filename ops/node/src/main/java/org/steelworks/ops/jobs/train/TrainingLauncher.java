@@ -3,7 +3,6 @@ package org.steelworks.ops.jobs.train;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -22,9 +21,7 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.StashBuffer;
-import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.policy.SaveSchedule;
-import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.io.Futures;
@@ -60,7 +57,6 @@ import org.steelworks.ops.run.data.DataChangeReplies;
 import org.steelworks.ops.run.data.RequestedWeights;
 import org.steelworks.ops.run.data.RunDataState;
 import org.steelworks.ops.run.data.StoppedRunData;
-import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.Replication;
 import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunFiles;
@@ -112,9 +108,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     /**
      * The node's services that a run uses.
      *
-     * @param folderWait how long to wait for another coordinator to release the run folder
      * @param copies returns the replication state of a run folder
-     * @param catchUp fetches a run folder from nodes with a newer copy; blocks
      */
     public record NodeServices(
             RunFeeder.LocalNode localFeedNode,
@@ -122,9 +116,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             Clock clock,
             StepListener meters,
             ActorHealth health,
-            Duration folderWait,
-            Function<Path, Replication> copies,
-            Consumer<Path> catchUp) {}
+            Function<Path, Replication> copies) {}
 
     private final RunRequest request;
     private final NodeServices node;
@@ -197,22 +189,11 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         ActorRef<Message> self = context.getSelf();
         context.scheduleOnce(RunStart.FEED_GRACE, self, new FeedGraceOver());
         context.pipeToSelf(
-                CompletableFuture.runAsync(() -> node.catchUp().accept(request.dir()), blockingExecutor)
-                        .thenRun(() -> self.tell(new StepsRead(hasUnsavedSteps())))
-                        .thenComposeAsync(caughtUp -> mirror.restore(tasks, restoreCheck), blockingExecutor)
+                CompletableFuture.runAsync(
+                                () -> self.tell(new StepsRead(new SavedSteps(request).hasUnsaved())), blockingExecutor)
+                        .thenComposeAsync(read -> mirror.restore(tasks, restoreCheck), blockingExecutor)
                         .thenCompose(restored -> prepare(null)),
                 TrainingLauncher::preparedOrFailed);
-    }
-
-    /** Blocks on disk I/O. */
-    private boolean hasUnsavedSteps() {
-        try {
-            long recorded = FolderRecipe.steps(request.dir());
-            return recorded > 0 && recorded > checkpoints().newestStep();
-        } catch (IOException e) {
-            // No coordinator could save into this folder. Preparing it reports the error.
-            return false;
-        }
     }
 
     /** May be called on any thread. */
@@ -320,19 +301,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         request.replyTo().tell(update);
     }
 
-    private CheckpointCatalog checkpoints() {
-        return new CheckpointCatalog(new DirectoryStore(
-                RunFolder.checkpoints(request.dir(), request.recipe().training().checkpoint())));
-    }
-
     @Override
     public long newestCheckpoint() {
-        try {
-            return checkpoints().newestStep();
-        } catch (IOException e) {
-            getContext().getLog().warn("the checkpoints of {} cannot be listed: {}", request.dir(), e.getMessage());
-            return 0;
-        }
+        return new SavedSteps(request).newestCheckpoint();
     }
 
     private void onChangeData(Request received, RunCommand.ChangeData change) {
@@ -611,7 +582,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 node.clock(),
                 System::nanoTime,
                 listeners,
-                node.folderWait(),
+                RunFiles.LOCK_WAIT,
                 node.copies().apply(request.dir()));
         inputChanges.forEach(change -> files.event(RunNotice.of(RunNotice.Type.INPUT_CHANGED, 0, "", -1, change)));
         ActorRef<Message> self = getContext().getSelf();
@@ -684,6 +655,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                         validationSamples,
                         request.workers(),
                         request.fence())
+                .afterGeneration(request.lastGeneration())
                 .withInitialArithmetic(firstArithmetic);
     }
 
@@ -708,7 +680,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 node.clock(),
                 System::nanoTime,
                 listeners,
-                node.folderWait(),
+                RunFiles.LOCK_WAIT,
                 node.copies().apply(request.dir()));
         runFiles.enableReplayOnly(stage.chapter());
         return coordinator(

@@ -22,6 +22,7 @@ import org.steelworks.ops.node.status.Alert;
 import org.steelworks.ops.node.status.AlertMessages;
 import org.steelworks.ops.node.status.BuildRule;
 import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.node.status.ControlPlane;
 import org.steelworks.ops.node.status.KnownNode;
 import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.RunFacts;
@@ -49,7 +50,20 @@ public final class StatusJson {
             List<ObjectNode> attention,
             List<Node> nodes,
             List<MissingNode> missingNodes,
-            List<EphemeralNode> ephemeralNodes) {}
+            List<EphemeralNode> ephemeralNodes,
+            Control control) {}
+
+    /** @param leader null if no scheduler has reported recently */
+    @SnakeCase
+    record Control(String leader, ControlDatabase database, List<Copy> copies, List<Certificate> certificates) {}
+
+    @SnakeCase
+    record ControlDatabase(String url, boolean accepting, Double latencySeconds) {}
+
+    @SnakeCase
+    record Copy(String node, double behindSeconds, String failure) {}
+
+    record Certificate(String node, String ends) {}
 
     record Member(String address, List<String> roles, String status) {}
 
@@ -152,7 +166,29 @@ public final class StatusJson {
                         snapshot.nodes(),
                         node -> node(node, addresses.get(node.node()), otherBuilds.contains(node.node()))),
                 map(snapshot.missing(), StatusJson::missing),
-                map(snapshot.ephemeral(), machine -> ephemeral(machine, away.contains(machine.name())))));
+                map(snapshot.ephemeral(), machine -> ephemeral(machine, away.contains(machine.name()))),
+                control(snapshot.control())));
+    }
+
+    private static Control control(ControlPlane control) {
+        long latencyMs = control.journal().latencyMs();
+        return new Control(
+                control.leader().isEmpty() ? null : control.leader(),
+                new ControlDatabase(
+                        control.journal().database(), control.accepting(), latencyMs < 0 ? null : latencyMs / 1000.0),
+                control.nodes().stream()
+                        .filter(node -> node.copies() != null)
+                        .map(node -> new Copy(
+                                node.node(),
+                                node.copies().behindMs() / 1000.0,
+                                node.copies().failure().isEmpty()
+                                        ? null
+                                        : node.copies().failure()))
+                        .toList(),
+                control.nodes().stream()
+                        .filter(node -> node.certificateEndsMs() > 0)
+                        .map(node -> new Certificate(node.node(), time(node.certificateEndsMs())))
+                        .toList());
     }
 
     private static ObjectNode summary(ClusterSnapshot snapshot, JobView job) {

@@ -2,7 +2,6 @@ package org.steelworks.ops.node.http;
 
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
-import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -11,7 +10,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Properties;
 import java.util.Set;
 import org.steelworks.core.database.Database;
 
@@ -112,13 +110,19 @@ final class TokenDatabase {
         });
     }
 
+    /** A token that the database does not know gets a tombstone too. */
     void revoke(String sha256, long nowMs) throws SQLException {
         withConnection(connection -> {
             try (PreparedStatement update = connection.prepareStatement(
-                    "UPDATE steel_tokens SET revoked_ms = ? WHERE token_sha256 = ? AND revoked_ms IS NULL")) {
+                            "UPDATE steel_tokens SET revoked_ms = COALESCE(revoked_ms, ?) WHERE token_sha256 = ?");
+                    PreparedStatement insert = connection.prepareStatement(
+                            "INSERT INTO steel_tokens (revoked_ms, token_sha256, token_name, token_role, expires_ms,"
+                                    + " created_ms) VALUES (?, ?, '', 'VIEWER', 0, 0)")) {
+                insert.setLong(1, nowMs);
+                insert.setString(2, sha256);
                 update.setLong(1, nowMs);
                 update.setString(2, sha256);
-                return update.executeUpdate();
+                return update.executeUpdate() == 1 || insert.executeUpdate() == 1;
             }
         });
     }
@@ -151,19 +155,16 @@ final class TokenDatabase {
     }
 
     private <T> T withConnection(SqlOperation<T> work) throws SQLException {
-        Properties login = new Properties();
-        login.setProperty("user", database.user());
-        login.setProperty("password", database.password());
-        if (database.kind() == Database.Kind.POSTGRESQL) {
-            login.setProperty("connectTimeout", "3");
-            login.setProperty("socketTimeout", "5");
-        }
-        try (Connection connection = DriverManager.getConnection(database.url(), login)) {
+        try (Connection connection = database.connect()) {
             if (!hasTables) {
                 ensureSchema(connection);
                 hasTables = true;
             }
             return work.execute(connection);
+        } catch (SQLException e) {
+            // The database may have been replaced by an empty one.
+            hasTables = false;
+            throw e;
         }
     }
 

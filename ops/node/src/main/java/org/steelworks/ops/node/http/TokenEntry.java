@@ -29,7 +29,15 @@ record TokenEntry(
 
     /** The token's public id. It is the same on every node, and does not help to guess the token. */
     String id() {
+        return idOf(sha256);
+    }
+
+    static String idOf(String sha256) {
         return sha256.substring(0, ID_DIGITS);
+    }
+
+    TokenEntry madeBy(String creator) {
+        return new TokenEntry(name, role, sha256, expiresMs, createdMs, creator, jobs, workers, uploadBytes);
     }
 
     /** Whether the token has expired, with a leeway for clock skew between control nodes. */

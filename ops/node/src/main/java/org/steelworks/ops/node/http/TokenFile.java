@@ -8,6 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import org.steelworks.ops.admin.join.Secrets;
 
 /**
@@ -23,8 +25,17 @@ record TokenFile(Path dir) {
      * The content of {@code tokens.json}.
      *
      * @param pageKey the HMAC key that derives dashboard cookies from token hashes
+     * @param revoked the hashes of all revoked tokens, in case the database loses them. None if absent
      */
-    record Stored(String pageKey, List<TokenEntry> tokens) {}
+    record Stored(String pageKey, List<TokenEntry> tokens, SortedSet<String> revoked) {
+        Stored {
+            revoked = revoked == null ? new TreeSet<>() : revoked;
+        }
+
+        Stored withTokens(List<TokenEntry> next) {
+            return new Stored(pageKey, List.copyOf(next), revoked);
+        }
+    }
 
     /** Returns the stored content, or null at the first start. */
     Stored read() throws IOException {

@@ -13,28 +13,37 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.Function;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.database.Database;
+import org.steelworks.core.database.DatabaseErrorText;
 import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.JobOwner;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.witness.RevocationRule;
 
 /**
  * Creates, verifies and revokes API tokens. Tokens are stored as hashes and compared in constant time. At its first
  * start, a node creates an admin token for the command line on its machine.
  *
- * <p>Once the cluster's database is attached, it is authoritative and the local file is a cache. Cached tokens keep
- * working while the database is unavailable.
+ * <p>The control nodes exchange tokens and revocations through the cluster's database. Each also has all of them in a local
+ * file. Tokens therefore keep working while the database is unavailable, and stay revoked if it goes back in time.
  *
  * <p>Thread-safe. Verifying a token never blocks on the disk or the database.
  */
@@ -51,6 +60,9 @@ public final class Tokens {
     /** A newly created token. Its secret is not stored and cannot be shown again. */
     record Issued(String token, TokenEntry entry) {}
 
+    /** The database has not answered this node since that time. */
+    public record DatabaseFailure(long sinceMs, String cause) {}
+
     private final TokenFile file;
     private final Clock clock;
     private final SecureRandom random;
@@ -64,7 +76,7 @@ public final class Tokens {
     private TokenDatabase database;
 
     private boolean synced;
-    private boolean databaseDown;
+    private volatile DatabaseFailure databaseFailure;
 
     private Tokens(
             TokenFile file, Clock clock, SecureRandom random, TokenFile.Stored stored, List<ProvidedToken> provided) {
@@ -102,7 +114,7 @@ public final class Tokens {
         }
         List<TokenEntry> entries =
                 provided.stream().map(token -> token.entry(clock.millis())).toList();
-        Tokens tokens = new Tokens(file, clock, random, new TokenFile.Stored(secret(random), entries), provided);
+        Tokens tokens = new Tokens(file, clock, random, new TokenFile.Stored(secret(random), entries, null), provided);
         if (tokens.providedAdmin == null) {
             file.writeAdmin(tokens.create(new JobOwner("admin", 0, 0), Role.ADMIN, null, null)
                     .token());
@@ -131,7 +143,14 @@ public final class Tokens {
                 .scheduleWithFixedDelay(
                         Duration.ZERO,
                         SYNC_INTERVAL,
-                        () -> sync(node),
+                        () -> {
+                            List<String> restored = sync(node);
+                            if (!restored.isEmpty()) {
+                                system.eventStream()
+                                        .tell(new EventStream.Publish<>(
+                                                new JobScheduler.RevocationsRestored(restored)));
+                            }
+                        },
                         system.dispatchers().lookup(DispatcherSelector.blocking()));
     }
 
@@ -191,7 +210,7 @@ public final class Tokens {
                 name, role, Sha256.of(token), expires, now, madeBy, owner.jobs(), owner.workers(), uploadBytes);
         inDatabase(db -> db.add(entry));
         entries.add(entry);
-        persist(new TokenFile.Stored(stored.pageKey(), List.copyOf(entries)));
+        persist(stored.withTokens(entries));
         return new Issued(token, entry);
     }
 
@@ -214,7 +233,9 @@ public final class Tokens {
                     "Create another token with the role admin first");
         }
         inDatabase(db -> db.revoke(revoked.sha256(), clock.millis()));
-        persist(new TokenFile.Stored(stored.pageKey(), List.copyOf(entries)));
+        SortedSet<String> hashes = new TreeSet<>(stored.revoked());
+        hashes.add(revoked.sha256());
+        persist(new TokenFile.Stored(stored.pageKey(), List.copyOf(entries), hashes));
         return revoked;
     }
 
@@ -237,58 +258,67 @@ public final class Tokens {
         }
     }
 
+    /** Returns null while the database answers. */
+    public DatabaseFailure databaseFailure() {
+        return databaseFailure;
+    }
+
     /**
-     * Synchronizes with the database: uploads the local tokens that it lacks, and applies the changes of other nodes.
-     * Blocking. A failure is logged once, and the next call retries.
+     * Synchronizes with the database, as the {@link RevocationRule} decides. Blocking. A failure is logged once, and the
+     * next call retries.
      *
      * @param node this node's name, recorded as the creator of tokens that have none
+     * @return the tokens whose revocation the database had lost
      */
-    synchronized void sync(String node) {
+    synchronized List<String> sync(String node) {
+        List<String> restored = new ArrayList<>();
         if (database == null || (synced && !database.shared())) {
-            return;
+            return restored;
         }
         try {
             storeProvided();
-            TokenDatabase.Contents contents = database.read();
-            List<TokenEntry> entries = new ArrayList<>();
-            for (TokenEntry local : retained()) {
-                if (!contents.valid().containsKey(local.sha256())
-                        && !contents.revoked().contains(local.sha256())) {
-                    TokenEntry added = local.madeBy() != null
-                            ? local
-                            : new TokenEntry(
-                                    local.name(),
-                                    local.role(),
-                                    local.sha256(),
-                                    local.expiresMs(),
-                                    local.createdMs(),
-                                    node,
-                                    local.jobs(),
-                                    local.workers(),
-                                    local.uploadBytes());
-                    database.add(added);
-                    entries.add(added);
-                }
-            }
-            contents.valid().values().stream()
-                    .filter(entry -> !entry.purgeable(clock.millis()))
-                    .forEach(entries::add);
-            entries.sort(Comparator.comparingLong(TokenEntry::createdMs).thenComparing(TokenEntry::sha256));
-            String pageKey = database.shared() ? database.cookieKey(stored.pageKey()) : stored.pageKey();
-            persist(new TokenFile.Stored(pageKey, List.copyOf(entries)));
-            if (databaseDown) {
+            exchange(node, restored);
+            if (databaseFailure != null) {
                 LOG.info("The token database answers again");
             }
             synced = true;
-            databaseDown = false;
+            databaseFailure = null;
         } catch (SQLException | IOException | RuntimeException e) {
-            if (!databaseDown) {
+            if (databaseFailure == null) {
                 LOG.warn(
                         "Tokens cannot be checked against the database; those that this node knows keep working: {}",
                         e.toString());
             }
-            databaseDown = true;
+            databaseFailure = new DatabaseFailure(
+                    databaseFailure == null ? clock.millis() : databaseFailure.sinceMs(), DatabaseErrorText.of(e));
         }
+        return restored;
+    }
+
+    private void exchange(String node, List<String> restored) throws SQLException, IOException {
+        TokenDatabase.Contents contents = database.read();
+        Map<String, TokenEntry> entries = new HashMap<>();
+        retained().forEach(local -> entries.put(local.sha256(), local.madeBy() == null ? local.madeBy(node) : local));
+        RevocationRule.Outcome outcome = RevocationRule.decide(
+                new RevocationRule.Known(Set.copyOf(entries.keySet()), stored.revoked()),
+                new RevocationRule.Known(contents.valid().keySet(), contents.revoked()));
+        entries.putAll(contents.valid());
+        for (String sha256 : outcome.toRevoke()) {
+            database.revoke(sha256, clock.millis());
+            TokenEntry revived = contents.valid().get(sha256);
+            restored.add("token " + (revived == null ? TokenEntry.idOf(sha256) : revived.name()));
+        }
+        for (String sha256 : outcome.toAdd()) {
+            database.add(entries.get(sha256));
+        }
+        persist(new TokenFile.Stored(
+                database.shared() ? database.cookieKey(stored.pageKey()) : stored.pageKey(),
+                outcome.agreed().valid().stream()
+                        .map(entries::get)
+                        .filter(entry -> !entry.purgeable(clock.millis()))
+                        .sorted(Comparator.comparingLong(TokenEntry::createdMs).thenComparing(TokenEntry::sha256))
+                        .toList(),
+                new TreeSet<>(outcome.agreed().revoked())));
     }
 
     private void storeProvided() throws SQLException, IOException {

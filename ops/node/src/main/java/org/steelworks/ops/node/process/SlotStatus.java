@@ -37,6 +37,25 @@ public record SlotStatus(
         long step,
         TrainSpec.Device device,
         Exclusion exclusion) {
+    /** Returns the status of a slot that cannot work, whatever its process does. */
+    SlotStatus failed(Reason cause) {
+        return new SlotStatus(
+                worker,
+                State.FAILED,
+                pid,
+                incarnation,
+                restarts,
+                run,
+                cause,
+                lastProgress,
+                staleFrames,
+                nativeArrays,
+                generation,
+                step,
+                device,
+                exclusion);
+    }
+
     public enum State {
         /** The process runs but has not reported itself up. */
         STARTING,
@@ -46,7 +65,7 @@ public record SlotStatus(
         IN_RUN,
         /** The process ended; the next one is about to start. */
         BACKOFF,
-        /** Given up after repeated startup failures. Retried occasionally and on request. */
+        /** Given up after repeated startup failures, and retried occasionally. Or the GPU driver hangs. */
         FAILED,
         /** Up, but its node is drained: it serves no run. */
         DRAINED,

@@ -26,7 +26,6 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.SlotClaim;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.platform.health.ExclusionMark;
-import org.steelworks.ops.platform.machine.CudaDevices;
 import org.steelworks.ops.transfer.copy.RunCopies;
 
 /**
@@ -48,6 +47,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                     DrainAgain,
                     ToSlot,
                     FromProcess,
+                    DriverProbe.Answered,
+                    DriverProbe.Failed,
+                    DriverProbe.Overdue,
                     SlotProcess.Ended,
                     SlotProcess.Start,
                     SlotProcess.StartupTimeout,
@@ -91,9 +93,12 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private final SlotProcess process;
     private final SlotRun run;
     private final ExclusionMark exclusionMark;
-    private final String gpu;
+    private final DriverProbe driver;
     /** The scheduler, or null until it has asked for the slot's device. */
     private ActorRef<SlotProtocol.Inspected> inspector;
+
+    /** Null until the driver has answered, like the kind. */
+    private String gpu;
 
     private DeviceKind kind;
     private boolean drained;
@@ -148,14 +153,12 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         ActorRef<WorkerProtocol.FromWorker> inbox =
                 context.spawn(forwarding(context.getSelf(), FromProcess::new), "inbox");
         this.listings = new SlotListings(context.getSystem().receptionist(), this.slot);
-        this.gpu = CudaDevices.detect().uuidOf(slot, settings.slots());
-        this.kind = CudaDevices.detect().kindOf(slot);
-        this.claim = new SlotClaim(worker, gpu, this.slot, settings.runsMayMove());
+        this.driver = new DriverProbe(context, timers, () -> DriverProbe.Answered.of(slot, settings.slots()));
+        this.claim = new SlotClaim(worker, () -> gpu, this.slot, settings.runsMayMove());
         this.process = new SlotProcess(
                 context, timers, worker, settings, streams, inbox, schedule, clock, new ProcessEvents());
         this.run = new SlotRun(context, timers, worker, process, claim, copies, this::report);
-        register();
-        listings.add(SlotProtocol.ALL_KEY);
+        driver.ask();
         RetainedWorkers.RetainedWorker keptProcess = retainedWorkers.take(slot);
         if (keptProcess == null) {
             process.start();
@@ -187,6 +190,11 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 .onMessage(SlotRun.CoordinatorGone.class, gone -> handle(() -> run.onCoordinatorGone(gone)))
                 .onMessage(Kill.class, kill -> handle(() -> process.kill(kill.reason())))
                 .onMessage(Restart.class, restart -> handle(this::onRestart))
+                .onMessage(DriverProbe.Answered.class, answer -> handle(() -> onDriverAnswered(answer)))
+                .onMessage(DriverProbe.Failed.class, failed -> {
+                    throw new IllegalStateException("the device of worker " + worker + " is unknown", failed.cause());
+                })
+                .onMessage(DriverProbe.Overdue.class, overdue -> handle(this::onDriverOverdue))
                 .onMessage(Drain.class, this::onDrain)
                 .onMessage(Exclude.class, exclude -> handle(() -> onExclude(exclude)))
                 .onMessage(DrainAgain.class, again -> continueDraining())
@@ -209,7 +217,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             reportDevice();
             return;
         }
-        boolean available = isInService() && !process.hasFailed();
+        boolean available = isInService() && hasDevice() && !process.hasFailed();
         if (available || !(message instanceof SlotProtocol.Claim)) {
             run.onToSlot(message);
         }
@@ -225,7 +233,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         } else if (message instanceof WorkerProtocol.Counted counted) {
             process.onCounted(counted);
         } else {
-            if (message instanceof WorkerProtocol.Offered offered) {
+            if (message instanceof WorkerProtocol.Offered offered && kind != null) {
                 // The worker may reach a driver that the node could not query.
                 setKind(kind.with(DeviceKind.of(offered.fingerprint().items())));
             }
@@ -241,13 +249,33 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     }
 
     private void onRestart() {
-        setKind(CudaDevices.detect().kindOf(worker.slot()));
+        driver.ask();
         run.forgetGpuFaults();
         process.restart();
     }
 
+    private void onDriverAnswered(DriverProbe.Answered answer) {
+        driver.onAnswered();
+        gpu = gpu == null ? answer.gpu() : gpu;
+        setKind(answer.kind());
+        listings.add(SlotProtocol.ALL_KEY);
+        applyServiceState();
+    }
+
+    /** A run that has the slot loses it, and continues on other workers. */
+    private void onDriverOverdue() {
+        driver.onOverdue();
+        getContext().getLog().error("worker {}: {}", worker, driver.problem());
+        listings.remove(SlotProtocol.KEY);
+        report();
+    }
+
+    private boolean hasDevice() {
+        return kind != null && driver.problem().isEmpty();
+    }
+
     private void register() {
-        if (isInService()) {
+        if (isInService() && hasDevice()) {
             listings.add(SlotProtocol.KEY);
         }
     }
@@ -304,7 +332,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     }
 
     private void reportDevice() {
-        if (inspector != null) {
+        if (inspector != null && kind != null) {
             inspector.tell(new SlotProtocol.Inspected(
                     slot, new DeviceRecord.Present(worker.toString(), gpu, exclusion), kind));
         }
@@ -350,7 +378,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         SlotStatus.State idleState = drained
                 ? SlotStatus.State.DRAINED
                 : exclusion != null ? SlotStatus.State.EXCLUDED : SlotStatus.State.IDLE;
-        listener.changed(process.status(
+        SlotStatus status = process.status(
                 inRun ? SlotStatus.State.IN_RUN : idleState,
                 inRun ? claim.run().toString() : "",
                 run.generation(),
@@ -359,7 +387,8 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                         .map(RunSetup::train)
                         .map(TrainSpec::device)
                         .orElse(TrainSpec.Device.CPU),
-                exclusion));
+                exclusion);
+        listener.changed(driver.problem().isEmpty() ? status : status.failed(driver.problem()));
     }
 
     private final class ProcessEvents implements SlotProcess.Listener {

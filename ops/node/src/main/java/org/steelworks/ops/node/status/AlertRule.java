@@ -61,6 +61,7 @@ final class AlertRule {
     static List<Alert> decide(ClusterFacts facts, long nowMs) {
         AlertRule rule = new AlertRule(facts, nowMs);
         rule.scheduler();
+        rule.alerts.addAll(ControlAlerts.decide(facts.control(), nowMs));
         rule.checkNodes();
         facts.refused()
                 .forEach(node -> rule.add(Kind.NODE_REFUSED, node.node(), node.firstMs(), node.reason(), node.node()));
@@ -197,7 +198,11 @@ final class AlertRule {
 
     private void worker(WorkerView worker) {
         int restarts = facts.workerExits().getOrDefault(worker.id(), 0);
-        if (worker.state() == WorkerView.State.STOPPED) {
+        if (worker.state() == WorkerView.State.STOPPED
+                && worker.lastFailure() != null
+                && worker.lastFailure().is(ReasonCode.DRIVER_HANGS)) {
+            add(Kind.DRIVER_HANGS, worker.id(), worker.changedMs(), worker.lastFailure(), worker.id());
+        } else if (worker.state() == WorkerView.State.STOPPED) {
             add(Kind.WORKER_GIVEN_UP, worker.id(), worker.changedMs(), worker.lastFailure(), worker.id());
         } else if (restarts >= RESTART_ALERT_THRESHOLD) {
             add(Kind.WORKER_RESTARTS, worker.id(), worker.changedMs(), worker.lastFailure(), worker.id(), restarts);

@@ -58,6 +58,8 @@ public final class BoardBroadcaster extends AbstractBehavior<BoardBroadcaster.Co
             latestUpdates.put(changed.worker().id(), update);
         } else if (update instanceof StatusBoard.NodeRead) {
             latestUpdates.put("", update);
+        } else if (update instanceof StatusBoard.DutiesRead) {
+            latestUpdates.put("duties", update);
         } else if (update instanceof StatusBoard.RunHappened eventUpdate) {
             events.addLast(eventUpdate);
             if (events.size() > MAX_EVENTS) {

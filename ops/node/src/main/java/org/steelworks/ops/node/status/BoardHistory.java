@@ -8,8 +8,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.job.SchedulerNotice;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.node.JoinRefusals;
 import org.steelworks.core.reason.Reason;
@@ -31,6 +33,8 @@ final class BoardHistory {
     private final FailingMirrors mirrors = new FailingMirrors();
     private final SkippingRuns skippingRuns = new SkippingRuns();
     private DeviceReport devices = DeviceReport.EMPTY;
+    private final Map<String, NodeDuties> duties = new TreeMap<>();
+    private SchedulerNotice.Journal journal = SchedulerNotice.Journal.UNKNOWN;
     private ClusterFacts.Scheduler scheduler;
 
     BoardHistory(long nowMs) {
@@ -39,6 +43,21 @@ final class BoardHistory {
 
     void scheduler(ClusterFacts.Scheduler report) {
         scheduler = report;
+    }
+
+    void journal(SchedulerNotice.Journal report) {
+        journal = report;
+    }
+
+    void duties(NodeDuties report) {
+        duties.put(report.node(), report);
+    }
+
+    ControlPlane control(long nowMs) {
+        boolean leads = nowMs - scheduler.receivedMs() < AlertRule.SCHEDULER_TIMEOUT_MS
+                && !scheduler.node().isEmpty();
+        return new ControlPlane(
+                leads ? scheduler.node() : "", leads && scheduler.accepting(), journal, List.copyOf(duties.values()));
     }
 
     /** @param report null while a new scheduler reads its journal. The last record stays in force meanwhile */
@@ -129,6 +148,7 @@ final class BoardHistory {
             }
         }
         removedNodes.forEach(refusedWorkers::forgetNode);
+        removedNodes.forEach(duties::remove);
         unreachableSinceMs.keySet().retainAll(addresses);
         return removedNodes;
     }
@@ -155,6 +175,7 @@ final class BoardHistory {
         workerExits.forEach((worker, exits) -> recentExits.put(worker, exits.size()));
         return new ClusterFacts(
                 scheduler,
+                control(nowMs),
                 members,
                 roster.missing(),
                 roster.ephemeral(),

@@ -28,6 +28,7 @@ import org.steelworks.ops.platform.machine.NodeFigures;
  */
 record ClusterFacts(
         Scheduler scheduler,
+        ControlPlane control,
         List<ClusterView.Member> members,
         List<KnownNode> missing,
         Set<String> ephemeral,

@@ -38,7 +38,8 @@ public record ClusterSnapshot(
         Map<String, RunFacts> runs,
         List<Alert> alerts,
         List<KnownNode> missing,
-        List<EphemeralMachine> ephemeral) {
+        List<EphemeralMachine> ephemeral,
+        ControlPlane control) {
     public ClusterSnapshot {
         members = List.copyOf(members);
         workers = List.copyOf(workers);
@@ -52,7 +53,7 @@ public record ClusterSnapshot(
         ephemeral = List.copyOf(ephemeral);
     }
 
-    /** A cluster without ephemeral machines. */
+    /** A cluster without ephemeral machines, whose control nodes have not reported yet. */
     public ClusterSnapshot(
             long takenAtMs,
             long changeId,
@@ -65,7 +66,20 @@ public record ClusterSnapshot(
             Map<String, RunFacts> runs,
             List<Alert> alerts,
             List<KnownNode> missing) {
-        this(takenAtMs, changeId, members, workers, jobs, actors, events, nodes, runs, alerts, missing, List.of());
+        this(
+                takenAtMs,
+                changeId,
+                members,
+                workers,
+                jobs,
+                actors,
+                events,
+                nodes,
+                runs,
+                alerts,
+                missing,
+                List.of(),
+                ControlPlane.UNKNOWN);
     }
 
     /** The names of the ephemeral machines that are enrolled and are not members. */
@@ -76,8 +90,8 @@ public record ClusterSnapshot(
         return names;
     }
 
-    /** Returns a copy with a new time and new alerts. */
-    ClusterSnapshot withAlerts(long nowMs, List<Alert> currentAlerts) {
+    /** Returns a copy with the parts that change with the time. */
+    ClusterSnapshot withAlerts(long nowMs, List<Alert> currentAlerts, ControlPlane currentControl) {
         return new ClusterSnapshot(
                 nowMs,
                 changeId,
@@ -90,7 +104,8 @@ public record ClusterSnapshot(
                 runs,
                 currentAlerts,
                 missing,
-                ephemeral);
+                ephemeral,
+                currentControl);
     }
 
     /** Whether an alert says that the job makes no progress. */

@@ -48,7 +48,7 @@ public final class ResourceSampler extends AbstractBehavior<ResourceSampler.Comm
     private record Job(JobView job) implements Command {}
 
     private final String node;
-    private final Path dir;
+    private final List<Path> dirs;
     private final int controlNodes;
     private final ProductVersion version;
     private final Clock clock;
@@ -60,14 +60,14 @@ public final class ResourceSampler extends AbstractBehavior<ResourceSampler.Comm
     private ResourceSampler(
             ActorContext<Command> context,
             String node,
-            Path dir,
+            List<Path> dirs,
             int controlNodes,
             ProductVersion version,
             Clock clock,
             Consumer<NodeFigures> listener) {
         super(context);
         this.node = node;
-        this.dir = dir;
+        this.dirs = dirs;
         this.controlNodes = controlNodes;
         this.version = version;
         this.clock = clock;
@@ -79,21 +79,21 @@ public final class ResourceSampler extends AbstractBehavior<ResourceSampler.Comm
     /**
      * Creates the actor. Each node runs one.
      *
-     * @param dir the node's folder
+     * @param dirs the node's folder, and on a control node the folder of jobs
      * @param controlNodes the expected number of control nodes
      * @param version the version that the node runs
      * @param listener receives each sample, on the actor's thread
      */
     public static Behavior<Command> create(
             String node,
-            Path dir,
+            List<Path> dirs,
             int controlNodes,
             ProductVersion version,
             Clock clock,
             Consumer<NodeFigures> listener) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             timers.startTimerWithFixedDelay(new Read(), Duration.ZERO, SAMPLE_INTERVAL);
-            return new ResourceSampler(context, node, dir, controlNodes, version, clock, listener);
+            return new ResourceSampler(context, node, dirs, controlNodes, version, clock, listener);
         }));
     }
 
@@ -137,7 +137,7 @@ public final class ResourceSampler extends AbstractBehavior<ResourceSampler.Comm
                 cpuUtilization,
                 memory.total(),
                 memory.available(),
-                disks(dir, runDirs.values()),
+                disks(dirs, runDirs.values()),
                 devices,
                 processors,
                 version.product(),
@@ -154,9 +154,9 @@ public final class ResourceSampler extends AbstractBehavior<ResourceSampler.Comm
         }
     }
 
-    /** Returns the usage of each distinct file system among the node's folder, the runs' folders and /dev/shm. */
-    public static List<NodeFigures.Disk> disks(Path dir, Collection<Path> runDirs) {
-        List<Path> paths = new ArrayList<>(List.of(dir));
+    /** Returns the usage of each distinct file system among the node's folders, the runs' folders and /dev/shm. */
+    public static List<NodeFigures.Disk> disks(List<Path> dirs, Collection<Path> runDirs) {
+        List<Path> paths = new ArrayList<>(dirs);
         runDirs.stream().sorted().forEach(paths::add);
         paths.add(SHARED_MEMORY);
         List<NodeFigures.Disk> disks = new ArrayList<>();

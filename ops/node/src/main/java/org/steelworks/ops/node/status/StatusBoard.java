@@ -105,6 +105,8 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     public record NodeRead(NodeFigures figures) implements Update {}
 
+    public record DutiesRead(NodeDuties duties) implements Update {}
+
     /** Part of the roster of another control node. */
     public record NodesKnown(List<KnownNode> nodes) implements Update {}
 
@@ -210,6 +212,10 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                 .onMessage(RunHappened.class, this::onRunEvent)
                 .onMessage(RunTimed.class, this::onRunTimed)
                 .onMessage(NodeRead.class, this::onNodeSampled)
+                .onMessage(DutiesRead.class, read -> {
+                    history.duties(read.duties());
+                    return this;
+                })
                 .onMessage(Tick.class, this::onTick)
                 .onMessage(NodesKnown.class, this::onRosterBatch)
                 .onMessage(Dismiss.class, this::onDismiss)
@@ -337,6 +343,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                 .findFirst()
                 .orElse(notice.node());
         history.devices(notice.devices());
+        history.journal(notice.journal());
         history.scheduler(new ClusterFacts.Scheduler(
                 clock.millis(), node, notice.accepting(), notice.reason(), notice.sinceMs()));
         return this;
@@ -493,9 +500,10 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                     history.runs(),
                     List.of(),
                     roster.missing(),
-                    ephemeral);
+                    ephemeral,
+                    ControlPlane.UNKNOWN);
         }
-        get.replyTo().tell(snapshot.withAlerts(clock.millis(), alerts()));
+        get.replyTo().tell(snapshot.withAlerts(clock.millis(), alerts(), history.control(clock.millis())));
         return this;
     }
 

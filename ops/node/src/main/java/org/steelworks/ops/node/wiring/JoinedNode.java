@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.io.UncheckedIOException;
 import java.time.Clock;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -104,6 +105,10 @@ public final class JoinedNode implements AutoCloseable {
             context.spawn(
                     NodeGuardian.resourceReporter(config, settings, clock, broadcaster),
                     "node-reader",
+                    DispatcherSelector.blocking());
+            context.spawn(
+                    NodeGuardian.dutyReporter(config, settings, () -> null, List.of(), broadcaster),
+                    "duty-reader",
                     DispatcherSelector.blocking());
             if (settings.roles().contains("data")) {
                 context.spawn(unitHost(config, health, null), "unit-host");

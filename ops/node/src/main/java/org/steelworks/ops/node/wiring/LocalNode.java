@@ -38,6 +38,7 @@ import org.steelworks.core.node.NodeSettings;
 import org.steelworks.core.schedule.Policy;
 import org.steelworks.gpu.tensor.ExclusiveGpu;
 import org.steelworks.ops.admin.join.ClusterWatch;
+import org.steelworks.ops.admin.support.JobsLocation;
 import org.steelworks.ops.jobs.train.TrainingSettings;
 import org.steelworks.ops.node.http.HttpServer;
 import org.steelworks.ops.node.http.ProvidedToken;
@@ -194,6 +195,7 @@ public final class LocalNode implements AutoCloseable {
         NodeFeed feed = NodeFeed.start(config, settings, options.slots());
         openResources.push(feed);
         Tokens tokens = Tokens.open(settings.dir(), Clock.systemUTC(), new SecureRandom(), provided);
+        JobsLocation.note(settings.dir(), settings.jobs().dir());
         CompletableFuture<Started> ready = new CompletableFuture<>();
         AtomicReference<Started> started = new AtomicReference<>();
         SlotTracker slots = new SlotTracker(options.slots());

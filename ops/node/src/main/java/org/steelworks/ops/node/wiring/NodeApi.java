@@ -68,7 +68,8 @@ final class NodeApi {
             AccessControl access,
             ClusterStateSource state,
             ActorRef<JobScheduler.Command> scheduler,
-            Meters meters) {
+            Meters meters,
+            DownloadHost.Copies copies) {
         List<HttpSettings> servers;
 
         UploadStore store;
@@ -104,7 +105,7 @@ final class NodeApi {
         system.getWhenTerminated().whenComplete((done, failure) -> audit.close());
         CompletionStage<List<HttpServer>> bound = CompletableFuture.completedFuture(List.of());
         List<Endpoint> routes = new ArrayList<>(api.endpoints());
-        routes.addAll(new DownloadRoute(system, scheduler, state, DownloadHost.singleton(system)).endpoints());
+        routes.addAll(new DownloadRoute(system, scheduler, state, DownloadHost.singleton(system, copies)).endpoints());
         for (HttpSettings http : servers) {
             Dashboard dashboard = new Dashboard(
                     system, state, curves, api.history(), tokens, http.tls().isPresent());

@@ -4,20 +4,27 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.node.CertificateEnd;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.node.MembershipWatcher;
 import org.steelworks.core.node.NodeSettings;
+import org.steelworks.core.witness.FactFolder;
 import org.steelworks.data.feed.RunFeeder;
 import org.steelworks.ops.jobs.eval.EvalHost;
 import org.steelworks.ops.jobs.prepare.ChildUnits;
@@ -37,6 +44,7 @@ import org.steelworks.ops.node.process.WorkerStreams;
 import org.steelworks.ops.node.process.WorkerSupervisor;
 import org.steelworks.ops.node.status.ActorHealthReporter;
 import org.steelworks.ops.node.status.BoardBroadcaster;
+import org.steelworks.ops.node.status.NodeDuties;
 import org.steelworks.ops.node.status.ResourceSampler;
 import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.platform.child.ChildTasks;
@@ -45,11 +53,14 @@ import org.steelworks.ops.platform.health.ActorHealth;
 import org.steelworks.ops.platform.version.ProductVersion;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.remote.webhook.Webhooks;
+import org.steelworks.ops.run.files.FolderLock;
 import org.steelworks.ops.run.files.Replication;
-import org.steelworks.ops.run.files.RunFiles;
 import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.transfer.download.DownloadHost;
 import org.steelworks.ops.transfer.mirror.MirrorMarks;
 import org.steelworks.ops.transfer.standby.CatchUp;
+import org.steelworks.ops.transfer.standby.CopiedJobs;
+import org.steelworks.ops.transfer.standby.CopyHealth;
 import org.steelworks.ops.transfer.standby.JobsFolderHost;
 import org.steelworks.ops.transfer.standby.Standby;
 import org.steelworks.ops.transfer.standby.StandbyTracker;
@@ -147,25 +158,30 @@ record NodeGuardian(
                 context.spawn(feed.feedHostBehavior(config, settings, health), "feed-host", ActorHealth.props()),
                 settings.name(),
                 NodeFeed.isJoinable(settings));
-        StandbyTracker standbyTracker = new StandbyTracker(settings.jobs().dir(), System::nanoTime);
-        TrainingLauncher.NodeServices services = new TrainingLauncher.NodeServices(
-                feeds,
-                reporter::run,
-                clock,
-                meters,
-                health,
-                settings.jobs().database().shared() ? RunFiles.LOCK_WAIT_SHARED : RunFiles.LOCK_WAIT,
-                startReplication(context, standbyTracker),
-                settings.jobs().replicated()
-                        ? new CatchUp(system, settings.jobs().dir(), standbyTracker)
-                        : run -> {});
+        FolderLock.nameHolder(settings.name());
+        Path jobsDir = settings.jobs().dir();
+        CopiedJobs copiedJobs = new CopiedJobs(jobsDir, settings.name(), FactFolder.in(jobsDir));
+        Replicas replicas = startReplication(context, copiedJobs, clock);
+        TrainingLauncher.NodeServices services =
+                new TrainingLauncher.NodeServices(feeds, reporter::run, clock, meters, health, replicas.ofRun());
+        context.spawn(
+                dutyReporter(config, settings, tokens::databaseFailure, replicas.copiers(), broadcaster),
+                "duty-reader",
+                DispatcherSelector.blocking());
         RunTrackers trackers = new RunTrackers(System.getenv());
         ActorRef<JobScheduler.Command> scheduler = JobScheduler.singleton(
                 system,
                 JobScheduler.create(
                         settings.jobs(),
                         RunRecipes.reader(),
-                        new RunDirector(services, access, ChildTasks.of(system), new MirrorMarks()),
+                        new RunDirector(
+                                services,
+                                access,
+                                ChildTasks.of(system),
+                                new MirrorMarks(),
+                                replicas.elsewhere(),
+                                !options.deferResume()),
+                        new NodeWitnesses(context, settings, copiedJobs),
                         clock,
                         // Hold jobs only at the first start. They resume if the scheduler restarts within this process.
                         () -> deferResume.getAndSet(false),
@@ -177,6 +193,8 @@ record NodeGuardian(
                                         HubSettings.ofProcess(),
                                         HubLookups.LOOKUP_TIMEOUT))),
                 DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX));
+        system.eventStream()
+                .tell(new EventStream.Subscribe<>(JobScheduler.RevocationsRestored.class, scheduler.narrow()));
         if (settings.roles().contains("data")) {
             context.spawn(JoinedNode.unitHost(config, health, ChildUnits.of(TaskSettings.from(config))), "unit-host");
         }
@@ -186,7 +204,15 @@ record NodeGuardian(
         }
 
         var unused = NodeApi.serve(
-                        system, config, settings, tokens, access, StatusBoard.source(board, system), scheduler, meters)
+                        system,
+                        config,
+                        settings,
+                        tokens,
+                        access,
+                        StatusBoard.source(board, system),
+                        scheduler,
+                        meters,
+                        replicas.elsewhere())
                 .whenComplete((servers, failure) -> {
                     if (failure == null) {
                         currentHandles.set(new LocalNode.Started(scheduler, workers, board, trackers, servers));
@@ -197,17 +223,47 @@ record NodeGuardian(
                 });
     }
 
-    /** Sets up the replication of runs between control nodes that do not share a jobs folder. */
-    private Function<Path, Replication> startReplication(ActorContext<Void> context, StandbyTracker standbyTracker) {
-        if (!settings.jobs().replicated()) {
-            return run -> Replication.NONE;
-        }
-        Path dir = settings.jobs().dir();
-        context.spawn(JobsFolderHost.create(dir, standbyTracker), JobsFolderHost.NAME, DispatcherSelector.blocking());
-        context.spawn(Standby.create(dir, settings.name(), false), "standby-records", DispatcherSelector.blocking());
-        context.spawn(Standby.create(dir, settings.name(), true), "standby-rest", DispatcherSelector.blocking());
+    private record Replicas(
+            Function<Path, Replication> ofRun, DownloadHost.Copies elsewhere, List<CopyHealth> copiers) {}
 
-        return standbyTracker::of;
+    /** Sets up the replication of runs between control nodes that do not share a jobs folder. */
+    private Replicas startReplication(ActorContext<Void> context, CopiedJobs jobs, Clock clock) {
+        if (!settings.jobs().replicated()) {
+            return new Replicas(run -> Replication.NONE, DownloadHost.Copies.NONE, List.of());
+        }
+        StandbyTracker tracker = new StandbyTracker(jobs.dir(), System::nanoTime);
+        CatchUp catchUp = new CatchUp(context.getSystem(), jobs.dir(), tracker);
+        CopyHealth records = new CopyHealth(clock);
+        CopyHealth rest = new CopyHealth(clock);
+        context.spawn(JobsFolderHost.create(jobs.dir(), tracker), JobsFolderHost.NAME, DispatcherSelector.blocking());
+        context.spawn(Standby.create(jobs, catchUp, records, false), "standby-records", DispatcherSelector.blocking());
+        context.spawn(Standby.create(jobs, catchUp, rest, true), "standby-rest", DispatcherSelector.blocking());
+        return new Replicas(tracker::of, catchUp, List.of(records, rest));
+    }
+
+    /** Creates the actor that reports the node's {@link NodeDuties} to all boards. */
+    static Behavior<?> dutyReporter(
+            Config config,
+            NodeSettings settings,
+            Supplier<Tokens.DatabaseFailure> database,
+            List<CopyHealth> copiers,
+            ActorRef<BoardBroadcaster.Command> broadcaster) {
+        // The actor system reads the certificate only when it starts, so a newer file does not count yet.
+        long certificateEndsMs = CertificateEnd.earliestMs(config);
+        Supplier<NodeDuties> duties = () -> new NodeDuties(
+                settings.name(),
+                certificateEndsMs,
+                Optional.ofNullable(database.get())
+                        .map(failure -> new NodeDuties.Failure(failure.sinceMs(), failure.cause()))
+                        .orElse(null),
+                copiers.isEmpty() ? null : CopyHealth.Report.worstOf(copiers));
+        return Behaviors.<String>withTimers(timers -> {
+            timers.startTimerWithFixedDelay("read", "read", Duration.ZERO, NodeDuties.INTERVAL);
+            return Behaviors.receiveMessage(read -> {
+                broadcaster.tell(new BoardBroadcaster.Broadcast(new StatusBoard.DutiesRead(duties.get())));
+                return Behaviors.same();
+            });
+        });
     }
 
     /**
@@ -219,7 +275,7 @@ record NodeGuardian(
         System.setProperty("steel.log.node", settings.name());
         return ResourceSampler.create(
                 settings.name(),
-                settings.dir(),
+                settings.roles().contains("control") ? settings.jobs().witnessDirs() : List.of(settings.dir()),
                 config.getInt("steel.cluster.control-nodes"),
                 ProductVersion.read(),
                 clock,

@@ -37,14 +37,34 @@ import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunLog;
 import org.steelworks.ops.run.files.RunObservation;
 import org.steelworks.ops.run.inputs.ReadRecipe;
+import org.steelworks.ops.transfer.download.DownloadHost;
 import org.steelworks.ops.transfer.mirror.MirrorMarks;
 
-/** Launches the actor that matches a recipe's kind. */
-record RunDirector(TrainingLauncher.NodeServices services, AccessControl access, ChildTasks tasks, MirrorMarks mirrors)
+/**
+ * Launches the actor that matches a recipe's kind.
+ *
+ * @param waitsForFolders false on the node of a single command, which fails if its folder is in use
+ */
+record RunDirector(
+        TrainingLauncher.NodeServices services,
+        AccessControl access,
+        ChildTasks tasks,
+        MirrorMarks mirrors,
+        DownloadHost.Copies copies,
+        boolean waitsForFolders)
         implements RunLauncher {
 
     @Override
     public Behavior<RunCommand> launch(RunRequest request) {
+        return FolderGate.before(request, waitsForFolders, () -> run(request));
+    }
+
+    @Override
+    public void fetchFolder(Path dir) {
+        copies.fetch(dir);
+    }
+
+    private Behavior<RunCommand> run(RunRequest request) {
         return switch (request.recipe().spec().kind()) {
             case PRETRAIN, SFT, DPO, GRPO ->
                 TrainingLauncher.launch(

@@ -1,6 +1,8 @@
 package org.steelworks.ops.transfer.download;
 
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -22,19 +24,32 @@ import org.steelworks.ops.transfer.download.DownloadProtocol.Read;
 public final class DownloadHost {
     private static final Duration EXPIRY_INTERVAL = Duration.ofSeconds(30);
 
+    /** The copies of jobs' folders on other control nodes. */
+    public interface Copies {
+        Copies NONE = new Copies() {};
+
+        /** Makes a folder as new as any copy that can be reached. Blocks. */
+        default void fetch(Path folder) {}
+
+        /** The node from which a folder is being fetched. */
+        default Optional<String> source(Path folder) {
+            return Optional.empty();
+        }
+    }
+
     private DownloadHost() {}
 
     /** Returns a proxy to the cluster singleton. */
-    public static ActorRef<Command> singleton(ActorSystem<?> system) {
+    public static ActorRef<Command> singleton(ActorSystem<?> system, Copies copies) {
         return ClusterSingleton.get(system)
-                .init(SingletonActor.of(create(), "download-host")
+                .init(SingletonActor.of(create(copies), "download-host")
                         .withSettings(ClusterSingletonSettings.create(system).withRole("control")));
     }
 
     /** Creates a host that serves this node's files. */
-    public static Behavior<Command> create() {
+    public static Behavior<Command> create(Copies copies) {
         return Behaviors.setup(context -> {
-            Downloads downloads = new Downloads(ChildTasks.of(context.getSystem()));
+            Downloads downloads = new Downloads(ChildTasks.of(context.getSystem()), copies);
             Cancellable expiry = context.getSystem()
                     .scheduler()
                     .scheduleWithFixedDelay(

@@ -3,6 +3,7 @@ package org.steelworks.ops.transfer.download;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -48,7 +49,10 @@ final class Downloads {
 
     private final ChildTasks tasks;
 
-    Downloads(ChildTasks tasks) {
+    private final DownloadHost.Copies copies;
+
+    Downloads(ChildTasks tasks, DownloadHost.Copies copies) {
+        this.copies = copies;
         this.tasks = tasks;
     }
 
@@ -71,7 +75,14 @@ final class Downloads {
         if (work == null && opening.size() >= OpenArchives.MAX_OPEN) {
             return CompletableFuture.completedFuture(BUSY);
         }
-        return awaitOrPending(key, work == null ? start(key, request) : work);
+        return awaitOrPending(key, work == null ? start(key, request) : work)
+                .thenApply(answer -> PREPARING.equals(answer) ? preparing(request) : answer);
+    }
+
+    private Answer preparing(Open request) {
+        return copies.source(Path.of(request.job().dir()))
+                .map(node -> new Pending("the cluster is fetching the newer copy of the job's folder from " + node))
+                .orElse(PREPARING);
     }
 
     private CompletableFuture<Answer> start(Key key, Open request) {
@@ -94,6 +105,7 @@ final class Downloads {
     }
 
     private Answer build(Open request) throws IOException {
+        copies.fetch(Path.of(request.job().dir()));
         JobOwner owner = request.job().owner();
         Archive archive = new ChildArchive(
                 tasks,

@@ -7,9 +7,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.checkpoint.catalog.NewerCopy;
 import org.steelworks.checkpoint.huggingface.ExportFile;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.Store;
+import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.clean.flow.PrepareReport;
@@ -42,11 +45,29 @@ final class JobFiles {
             if (files.contents.files().isEmpty()) {
                 throw noResults(job);
             }
+            requireLastStep(job);
             return files.contents;
         } catch (IOException | RuntimeException e) {
             try (ArchiveContents opened = files.contents) {
                 throw e;
             }
+        }
+    }
+
+    /** The folder may come from an older backup than the journal. */
+    private static void requireLastStep(JobView job) throws IOException {
+        if (!job.trains() || job.state() != JobState.SUCCEEDED) {
+            return;
+        }
+        long newest = NewerCopy.newestStep(
+                new JobFolder(Path.of(job.dir())).configured("/checkpoint/dir", CheckpointLocation.FOLDER));
+        if (newest < job.step()) {
+            throw new DownloadRefusal(
+                    Cause.UNREADABLE,
+                    "job " + job.id() + " succeeded at step " + job.step() + ", but the newest checkpoint in "
+                            + job.dir() + " is that of step " + newest,
+                    "Put a newer copy of the folder there. Or submit the recipe with --dir " + job.dir()
+                            + ", which computes the missing steps again");
         }
     }
 

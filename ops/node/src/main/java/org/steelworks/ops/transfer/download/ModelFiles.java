@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.checkpoint.catalog.NewerCopy;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.StatePart;
 import org.steelworks.checkpoint.huggingface.ExportFile;
@@ -34,6 +35,7 @@ import org.steelworks.ops.run.files.RunLicence;
 import org.steelworks.ops.run.files.RunTokenizer;
 import org.steelworks.ops.run.trust.ModelTrust;
 import org.steelworks.ops.run.trust.TrustText;
+import org.steelworks.ops.transfer.download.DownloadProtocol.Cause;
 
 /**
  * The export of a run's newest checkpoint.
@@ -45,6 +47,11 @@ import org.steelworks.ops.run.trust.TrustText;
 record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolean confined) {
     /** Adds the export under the folder {@code archiveDir}. Adds nothing if the run has no checkpoint. */
     void addTo(ArchiveContents contents, String archiveDir, JobFolder run) throws IOException {
+        try {
+            NewerCopy.requireCurrent(run.root());
+        } catch (NewerCopy.Behind e) {
+            throw new DownloadRefusal(Cause.UNREADABLE, e.getMessage(), "steel status shows the control nodes");
+        }
         Path checkpoints = run.configured("/checkpoint/dir", CheckpointLocation.FOLDER);
         run.resolve(StepLedgerFile.FILE);
         // given the run's folder, the search also skips checkpoints that a later chapter superseded

@@ -9,6 +9,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +18,11 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.checkpoint.catalog.NewerCopy;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.core.io.Disk;
 import org.steelworks.ops.run.files.FolderLock;
@@ -36,9 +41,11 @@ record FolderCopy(Path dir, Source source) {
     static final String TEMP_SUFFIX = ".copy";
 
     /** Top-level files and subfolders are copied concurrently, and each copier holds the lock briefly. */
-    private static final long LOCK_WAIT_NS = TimeUnit.SECONDS.toNanos(1);
+    static final long LOCK_WAIT_NS = TimeUnit.SECONDS.toNanos(1);
 
-    private static final FileFacts NO_LEDGER = new FileFacts(StepLedgerFile.FILE, 0, 0);
+    private static final String EVENTS = "events.jsonl";
+    private static final FileFacts NO_LOG = new FileFacts("", 0, 0);
+    private static final Pattern CHECKPOINT_FILE = Pattern.compile(CheckpointLocation.FOLDER + "/step-(\\d{1,18})/");
     private static final Pattern QUARANTINED_CHECKPOINT =
             Pattern.compile("(" + CheckpointLocation.FOLDER + "/step-\\d+)\\.doubtful");
     /** Matches the append-only logs. */
@@ -50,9 +57,12 @@ record FolderCopy(Path dir, Source source) {
     /** Copies the run's top-level files, such as the ledger, metrics, events, recipe and data record. */
     void copyTopLevelFiles(String run) throws IOException {
         // read the local ledger first, so that the concurrent copier's writes are not mistaken for newer steps
-        FileFacts local = localLedger(run);
+        FileFacts local = localLog(run);
         List<FileFacts> files = listAllFiles(run, false);
-        if (isAhead(local, ledger(files))) {
+        if (files.isEmpty()) {
+            // The folder is deleted or still empty. Taking the lock would create it here.
+            return;
+        } else if (isAhead(local, log(files, local))) {
             throw new IOException("the copy of " + run + " here has later steps and is left unchanged");
         }
         try (FolderLock lock = lock(run)) {
@@ -64,22 +74,37 @@ record FolderCopy(Path dir, Source source) {
 
     /** Copies the run's subfolders, newest checkpoint first. */
     void copySubfolders(String run) throws IOException {
-        Set<String> checkpoints = copyAll(run);
-        if (!checkpoints.isEmpty()) {
-            deleteRemovedCheckpoints(run, checkpoints);
+        List<FileFacts> files = listAllFiles(run, true);
+        copyAll(run, files);
+        deleteRemovedCheckpoints(run, files.stream().map(FileFacts::name).toList());
+    }
+
+    /** Whether the source has later steps, or the same steps and a later checkpoint. */
+    boolean isBehind(String run) throws IOException {
+        FileFacts local = localLog(run);
+        List<FileFacts> files = listAllFiles(run, false);
+        FileFacts remote = log(files, local);
+        if (remote.bytes() != local.bytes() || !local.name().equals(StepLedgerFile.FILE)) {
+            return isAhead(remote, local);
         }
+        return newestStep(listAllFiles(run, true).stream().map(FileFacts::name).toList())
+                > NewerCopy.newestStep(dir.resolve(run).resolve(CheckpointLocation.FOLDER));
+    }
+
+    private static long newestStep(Collection<String> files) {
+        return files.stream()
+                .map(CHECKPOINT_FILE::matcher)
+                .filter(Matcher::lookingAt)
+                .mapToLong(name -> Long.parseLong(name.group(1)))
+                .max()
+                .orElse(0);
     }
 
     /**
-     * Copies everything if the source is ahead. Keeps local checkpoints that the source lacks, because it may not have
-     * copied them yet.
-     *
-     * @return whether the source was ahead
+     * Copies everything from a source that {@linkplain #isBehind is ahead}. Keeps local checkpoints that the source lacks,
+     * because it may not have copied them yet.
      */
-    boolean catchUp(String run) throws IOException {
-        if (!isAhead(ledger(listAllFiles(run, false)), localLedger(run))) {
-            return false;
-        }
+    void catchUp(String run) throws IOException {
         for (String checkpoint :
                 listAllFiles(run, true).stream().map(FileFacts::name).toList()) {
             Matcher quarantined = QUARANTINED_CHECKPOINT.matcher(checkpoint);
@@ -89,37 +114,45 @@ record FolderCopy(Path dir, Source source) {
                 Disk.delete(dir.resolve(run).resolve(quarantined.group(1)));
             }
         }
-        copyAll(run);
-        return true;
+        copyAll(run, listAllFiles(run, true));
     }
 
     /**
-     * A ledger must be both longer and newer, because a partitioned coordinator may have more steps than its successor.
+     * A log must be both longer and newer, because a partitioned coordinator may have more steps than its successor.
      */
-    private static boolean isAhead(FileFacts ledger, FileFacts other) {
-        return ledger.bytes() > other.bytes() && ledger.modifiedMs() > other.modifiedMs();
+    private static boolean isAhead(FileFacts log, FileFacts other) {
+        if (!log.name().equals(other.name())) {
+            return log.name().equals(StepLedgerFile.FILE)
+                    ? log.bytes() > 0
+                    : other.name().isEmpty();
+        }
+        return log.bytes() > other.bytes() && log.modifiedMs() > other.modifiedMs();
     }
 
-    private static FileFacts ledger(List<FileFacts> files) {
-        return files.stream()
-                .filter(file -> file.name().equals(StepLedgerFile.FILE))
-                .findAny()
-                .orElse(NO_LEDGER);
+    /** Returns the source's file that shows how far the job has come: the ledger if either side has one. */
+    private static FileFacts log(List<FileFacts> files, FileFacts local) {
+        return Stream.of(StepLedgerFile.FILE, EVENTS)
+                .filter(name ->
+                        name.equals(StepLedgerFile.FILE) || !local.name().equals(StepLedgerFile.FILE))
+                .flatMap(name -> files.stream().filter(file -> file.name().equals(name)))
+                .findFirst()
+                .orElse(NO_LOG);
     }
 
-    private FileFacts localLedger(String run) throws IOException {
-        Path file = dir.resolve(run).resolve(StepLedgerFile.FILE);
-        return Files.exists(file)
-                ? new FileFacts(
-                        StepLedgerFile.FILE,
-                        Files.size(file),
-                        Files.getLastModifiedTime(file).toMillis())
-                : NO_LEDGER;
+    /** A job that does not train has only its events. */
+    private FileFacts localLog(String run) throws IOException {
+        for (String name : List.of(StepLedgerFile.FILE, EVENTS)) {
+            Path file = dir.resolve(run).resolve(name);
+            if (Files.exists(file)) {
+                return new FileFacts(
+                        name, Files.size(file), Files.getLastModifiedTime(file).toMillis());
+            }
+        }
+        return NO_LOG;
     }
 
-    /** @return the names of the source's checkpoints */
-    private Set<String> copyAll(String run) throws IOException {
-        List<FileFacts> files = listAllFiles(run, true);
+    /** @param files the source's files in subfolders */
+    private void copyAll(String run, List<FileFacts> files) throws IOException {
         copyTopLevelFiles(run); // as at the source, a checkpoint may appear only after the ledger has its steps
         TreeMap<String, List<FileFacts>> checkpoints = new TreeMap<>(Comparator.reverseOrder());
         for (FileFacts file : files) {
@@ -140,7 +173,6 @@ record FolderCopy(Path dir, Source source) {
         for (Map.Entry<String, List<FileFacts>> checkpoint : checkpoints.entrySet()) {
             copyCheckpoint(run, checkpoint.getKey(), checkpoint.getValue());
         }
-        return checkpoints.keySet();
     }
 
     private FolderLock lock(String run) throws IOException {
@@ -275,14 +307,22 @@ record FolderCopy(Path dir, Source source) {
     }
 
     /**
-     * Deletes the checkpoints that the source has deleted or set aside. Not called if the source has none, because its
-     * disk may be new.
+     * Deletes the checkpoints that the source has deleted or set aside. A checkpoint after the source's newest stays unless
+     * it was set aside, because the source may be the older copy.
      */
-    private void deleteRemovedCheckpoints(String run, Set<String> kept) throws IOException {
+    private void deleteRemovedCheckpoints(String run, List<String> sourceFiles) throws IOException {
         Path checkpoints = dir.resolve(run).resolve(CheckpointLocation.FOLDER);
-        for (Path folder : Disk.list(checkpoints)) {
+        long newest = newestStep(sourceFiles);
+        Set<String> folders = sourceFiles.stream()
+                .map(Path::of)
+                .filter(file -> file.getNameCount() > 2 && file.startsWith(CheckpointLocation.FOLDER))
+                .map(file -> file.getName(1).toString())
+                .collect(Collectors.toSet());
+        for (Path folder : Files.isDirectory(checkpoints) ? Disk.list(checkpoints) : List.<Path>of()) {
             String name = folder.getFileName().toString().replace(TEMP_SUFFIX, "");
-            if (CHECKPOINT.matcher(name).matches() && !kept.contains(name)) {
+            boolean removed = newestStep(List.of(CheckpointLocation.FOLDER + "/" + name + "/")) < newest
+                    || folders.contains(name + CheckpointCatalog.QUARANTINE_SUFFIX);
+            if (CHECKPOINT.matcher(name).matches() && !folders.contains(name) && removed) {
                 try (FolderLock lock = lock(run)) {
                     Disk.delete(folder);
                 }

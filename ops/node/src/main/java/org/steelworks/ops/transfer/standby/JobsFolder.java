@@ -15,9 +15,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongSupplier;
+import org.steelworks.checkpoint.catalog.NewerCopy;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.witness.FactFolder;
 import org.steelworks.ops.run.files.FolderLock;
 import org.steelworks.ops.run.files.UploadId;
 import org.steelworks.ops.transfer.range.FileRanges;
@@ -38,8 +40,9 @@ final class JobsFolder implements Source {
     /** The number of bytes before a read offset that must match on both nodes. */
     static final int COMPARED_BYTES = 64 << 10;
 
-    /** The suffixes of files that are still being written. */
-    private static final List<String> TEMP_SUFFIXES = List.of(".tmp", ".part", ".next", FolderCopy.TEMP_SUFFIX);
+    /** The suffixes of files that are still being written, or that concern only this node. */
+    private static final List<String> TEMP_SUFFIXES =
+            List.of(".tmp", ".part", ".next", FolderCopy.TEMP_SUFFIX, NewerCopy.SUFFIX);
     /** A run stays active this long after its lock is released, so that its last writes are replicated. */
     private static final long ACTIVE_GRACE_NS = 120_000_000_000L;
 
@@ -70,6 +73,14 @@ final class JobsFolder implements Source {
                 .toList();
     }
 
+    static boolean isCopied(String run) {
+        return !isPrepareJob(run) && !run.equals(UploadId.FOLDER) && !run.equals(FactFolder.NAME);
+    }
+
+    static boolean isPipeline(String run) {
+        return run.startsWith(RunKind.PIPELINE.key() + "-") && !run.contains("/");
+    }
+
     private static boolean isPrepareJob(String run) {
         return run.startsWith(RunKind.PREPARE.key() + "-");
     }
@@ -79,7 +90,7 @@ final class JobsFolder implements Source {
         TreeSet<String> runs = new TreeSet<>();
         for (Path job : folders(dir)) {
             String name = job.getFileName().toString();
-            if (!isPrepareJob(name) && !name.equals(UploadId.FOLDER)) {
+            if (isCopied(name)) {
                 runs.add(name);
                 // the stages of a pipeline
                 for (Path stage : folders(job)) {

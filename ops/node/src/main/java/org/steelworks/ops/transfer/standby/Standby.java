@@ -1,14 +1,15 @@
 package org.steelworks.ops.transfer.standby;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -25,16 +26,14 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
-import org.steelworks.core.io.Disk;
-import org.steelworks.core.job.JobScheduler;
-import org.steelworks.core.job.JobView;
-import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.node.ControlPeer;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Change;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Copied;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.ToHost;
 
 /**
- * Replicates the jobs folder from the oldest control node, which runs the jobs. It does nothing on that node itself.
+ * Replicates the jobs folder from the oldest control node, which runs the jobs. On that node itself, it fetches each folder
+ * that is newer on another control node.
  *
  * <p>Copying blocks the actor, so spawn it on the blocking dispatcher. Each node has two instances: one for the runs'
  * top-level records, which training waits for, and one for their subfolders.
@@ -47,66 +46,69 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
     /** The interval for rescanning all runs. Inactive runs change only through user actions. */
     private static final long RESCAN_INTERVAL_NS = TimeUnit.MINUTES.toNanos(10);
 
+    private static final long RETRY_INTERVAL_NS = TimeUnit.SECONDS.toNanos(5);
     private static final int INACTIVE_RUNS_PER_POLL = 10;
-
+    private static final int COMPARED_RUNS_PER_POLL = 200;
     private static final long WARN_INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
+    private static final String LISTING = "the list of runs";
 
     public sealed interface Command {}
 
     private record Poll() implements Command {}
 
-    private record JobChanged(JobView job) implements Command {}
-
     private record Hosts(Set<ActorRef<ToHost>> hosts) implements Command {}
 
     private record Ack(long version, long atNs) {}
 
-    private final Path dir;
-    private final String node;
+    /** Work that may fail. */
+    private interface Step {
+        void run() throws IOException;
+    }
+
+    private final CopiedJobs jobs;
+    private final CatchUp catchUp;
+    private final CopyHealth health;
     private final boolean subfolders;
     private final Map<String, Ack> sentAcks = new HashMap<>();
-    /** The jobs whose folder is in the jobs folder. The view of a deleted job no longer says that. */
-    private final Set<String> copiedJobs = new HashSet<>();
-
-    private final Set<String> deletedRuns = new HashSet<>();
-
     /** Inactive runs that remain to be copied in the current rescan. */
     private final Deque<String> inactiveRuns = new ArrayDeque<>();
+    /** On the node that runs the jobs, each other node's runs that remain to be compared. */
+    private final Map<ControlPeer, Deque<String>> uncompared = new HashMap<>();
+    /** Puts the runs that have failed back into their queues. */
+    private final Map<String, Runnable> retries = new HashMap<>();
 
     private Set<ActorRef<ToHost>> hosts = Set.of();
     private ActorRef<ToHost> leaderHost;
     private long lastRescanNs;
+    private long retriedNs = System.nanoTime();
     private long warnedNs = System.nanoTime() - WARN_INTERVAL_NS;
 
     private Standby(
-            ActorContext<Command> context, TimerScheduler<Command> timers, Path dir, String node, boolean subfolders) {
+            ActorContext<Command> context,
+            TimerScheduler<Command> timers,
+            CopiedJobs jobs,
+            CatchUp catchUp,
+            CopyHealth health,
+            boolean subfolders) {
         super(context);
-        this.dir = dir;
-        this.node = node;
+        this.jobs = jobs;
+        this.catchUp = catchUp;
+        this.health = health;
         this.subfolders = subfolders;
         ActorRef<Receptionist.Listing> listings = context.messageAdapter(
                 Receptionist.Listing.class, listing -> new Hosts(listing.getServiceInstances(StandbyProtocol.HOSTS)));
         context.getSystem().receptionist().tell(Receptionist.subscribe(StandbyProtocol.HOSTS, listings));
-        // The receptionist fails if one actor both subscribes and registers, and all adapters of an actor count as one.
-        ActorRef<Command> self = context.getSelf();
-        ActorRef<JobView> watcher = context.spawnAnonymous(Behaviors.receiveMessage(job -> {
-            self.tell(new JobChanged(job));
-            return Behaviors.same();
-        }));
-        context.getSystem().receptionist().tell(Receptionist.register(JobScheduler.WATCHERS, watcher));
         timers.startTimerWithFixedDelay(new Poll(), subfolders ? SUBFOLDERS_INTERVAL : RECORDS_INTERVAL);
     }
 
     /**
      * Creates one of the two instances.
      *
-     * @param dir the jobs folder
-     * @param node the name of this node
      * @param subfolders true to copy checkpoints and other subfolders, false to copy top-level files
      */
-    public static Behavior<Command> create(Path dir, String node, boolean subfolders) {
-        return Behaviors.setup(
-                context -> Behaviors.withTimers(timers -> new Standby(context, timers, dir, node, subfolders)));
+    public static Behavior<Command> create(CopiedJobs jobs, CatchUp catchUp, CopyHealth health, boolean subfolders) {
+        return Behaviors.setup(context ->
+                Behaviors.withTimers(timers -> new Standby(context, timers, jobs, catchUp, health, subfolders)));
     }
 
     @Override
@@ -116,65 +118,90 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
                     hosts = changed.hosts();
                     return this;
                 })
-                .onMessage(JobChanged.class, changed -> onJob(changed.job()))
                 .onMessage(Poll.class, poll -> {
+                    long startedMs = health.nowMs();
                     poll();
+                    health.onCurrent(startedMs);
                     return this;
                 })
                 .build();
     }
 
-    /** Both instances delete a copy, because either may have been writing to it. */
-    private Behavior<Command> onJob(JobView job) {
-        String run = job.id().value();
-        if (job.dir().equals(dir.resolve(run).toString())) {
-            copiedJobs.add(run);
-        } else if (copiedJobs.remove(run) && job.cause().is(ReasonCode.FILES_DELETED) && leaderHost != null) {
-            deletedRuns.add(run);
-            synchronized (Standby.class) {
-                try {
-                    Disk.delete(dir.resolve(run));
-                } catch (IOException e) {
-                    getContext()
-                            .getLog()
-                            .warn("The copy of deleted job {} may remain in {}: {}", run, dir, e.toString());
-                }
-            }
-        }
-        return this;
-    }
-
     private void poll() {
+        Optional<Address> leader = leaderAddress();
         ActorRef<ToHost> host = hosts.stream()
-                .filter(candidate -> leaderAddress()
-                        .filter(candidate.path().address()::equals)
-                        .isPresent())
+                .filter(candidate ->
+                        leader.filter(candidate.path().address()::equals).isPresent())
                 .findAny()
                 .orElse(null);
-        if (host == null) {
-            leaderHost = null;
-            return;
+        if (!Objects.equals(host, leaderHost)) {
+            follow(host);
         }
-        if (!host.equals(leaderHost)) {
-            leaderHost = host;
-            sentAcks.clear();
-            inactiveRuns.clear();
-            lastRescanNs = System.nanoTime() - RESCAN_INTERVAL_NS;
+        if (System.nanoTime() - retriedNs >= RETRY_INTERVAL_NS) {
+            retriedNs = System.nanoTime();
+            retries.values().forEach(Runnable::run);
+            retries.clear();
+        }
+        if (host != null) {
+            attempt(LISTING, () -> copyFrom(new RemoteFolder(getContext().getSystem(), host)));
+        } else if (leader.isEmpty() && subfolders) {
+            fetchNewerFolders();
+        }
+    }
+
+    private void follow(ActorRef<ToHost> host) {
+        leaderHost = host;
+        sentAcks.clear();
+        inactiveRuns.clear();
+        uncompared.clear();
+        retries.clear();
+        health.reset();
+        lastRescanNs = System.nanoTime() - RESCAN_INTERVAL_NS;
+        if (host != null) {
             getContext()
                     .getLog()
                     .info("copies of runs come from {}", host.path().address());
         }
-        RemoteFolder source = new RemoteFolder(getContext().getSystem(), host);
-        FolderCopy copy = new FolderCopy(dir, source);
-        try {
-            List<Change> active = source.activeRuns();
-            sentAcks.keySet().retainAll(active.stream().map(Change::run).toList());
-            for (Change run : active) {
-                replicate(copy, run);
+    }
+
+    private void copyFrom(Source source) throws IOException {
+        FolderCopy copy = new FolderCopy(jobs.dir(), source);
+        List<Change> active = source.activeRuns();
+        Set<String> ended = new HashSet<>(sentAcks.keySet());
+        active.forEach(run -> ended.remove(run.run()));
+        sentAcks.keySet().removeAll(ended);
+        // The last attempt may have failed.
+        inactiveRuns.addAll(ended);
+        for (Change run : active) {
+            replicate(copy, run);
+        }
+        copyInactive(source, copy);
+    }
+
+    /** Compares all folders with those of each control node once, when this node begins to lead or that node joins. */
+    private void fetchNewerFolders() {
+        List<ControlPeer> peers = ControlPeer.reachable(getContext().getSystem());
+        if (uncompared.keySet().retainAll(peers) || peers.isEmpty()) {
+            health.reset();
+        }
+        for (ControlPeer peer : peers) {
+            if (!uncompared.containsKey(peer)) {
+                attempt(LISTING, () -> uncompared.put(peer, new ArrayDeque<>(allRuns(catchUp.folderOf(peer)))));
             }
-            copyInactive(source, copy);
-        } catch (IOException e) {
-            warn("runs", e);
+            Deque<String> runs = uncompared.getOrDefault(peer, new ArrayDeque<>());
+            for (int i = 0; i < COMPARED_RUNS_PER_POLL && !runs.isEmpty(); i++) {
+                String run = runs.remove();
+                if (!attempt(run + " of " + peer.node(), () -> fetchUnlessDeleted(run, peer))) {
+                    retries.put(run + peer.node(), () -> runs.add(run));
+                    break;
+                }
+            }
+        }
+    }
+
+    private void fetchUnlessDeleted(String run, ControlPeer peer) throws IOException {
+        if (!jobs.isDeleted(run)) {
+            catchUp.fetch(run, peer);
         }
     }
 
@@ -197,56 +224,60 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
         if (lastAck != null && lastAck.version() == run.change() && now - lastAck.atNs() < ACK_INTERVAL_NS) {
             return;
         }
-        long version = run.change();
-        try {
-            copy(copy, run.run());
-        } catch (IOException e) {
-            warn(run.run(), e);
-            version = -1;
-        }
+        long version = copy(copy, run.run()) ? run.change() : -1;
         sentAcks.put(run.run(), new Ack(version, now));
-        leaderHost.tell(new Copied(node, run.run(), version, subfolders));
+        leaderHost.tell(new Copied(jobs.node(), run.run(), version, subfolders));
     }
 
-    private void copy(FolderCopy copy, String run) throws IOException {
-        if (deletedRuns.contains(run)) {
-            return;
-        }
-        if (subfolders) {
-            copy.copySubfolders(run);
-        } else {
-            copy.copyTopLevelFiles(run);
-        }
+    /** Returns whether it succeeded. */
+    private boolean copy(FolderCopy copy, String run) {
+        return attempt(run, () -> {
+            if (jobs.isDeleted(run)) {
+                return;
+            } else if (subfolders) {
+                copy.copySubfolders(run);
+            } else {
+                copy.copyTopLevelFiles(run);
+            }
+        });
     }
 
     /** Copies a few inactive runs per poll, so that active runs are not delayed for long. */
     private void copyInactive(Source source, FolderCopy copy) throws IOException {
         if (inactiveRuns.isEmpty() && System.nanoTime() - lastRescanNs >= RESCAN_INTERVAL_NS) {
+            inactiveRuns.addAll(allRuns(source));
             lastRescanNs = System.nanoTime();
-            List<String> page = source.runs("");
-            while (!page.isEmpty()) {
-                inactiveRuns.addAll(page);
-                page = source.runs(page.get(page.size() - 1));
-            }
         }
         for (int i = 0; i < INACTIVE_RUNS_PER_POLL && !inactiveRuns.isEmpty(); i++) {
             String run = inactiveRuns.remove();
-            if (!sentAcks.containsKey(run)) {
-                copy(copy, run);
+            if (!sentAcks.containsKey(run) && !copy(copy, run)) {
+                retries.put(run, () -> inactiveRuns.add(run));
+                return;
             }
         }
     }
 
-    private void warn(String subject, IOException cause) {
-        if (System.nanoTime() - warnedNs >= WARN_INTERVAL_NS) {
-            warnedNs = System.nanoTime();
-            getContext()
-                    .getLog()
-                    .warn(
-                            "{} cannot be copied from {}: {}",
-                            subject,
-                            leaderHost.path().address(),
-                            cause.toString());
+    private static List<String> allRuns(Source source) throws IOException {
+        List<String> runs = new ArrayList<>();
+        for (List<String> page = source.runs(""); !page.isEmpty(); page = source.runs(page.get(page.size() - 1))) {
+            runs.addAll(page);
+        }
+        return runs;
+    }
+
+    /** Returns whether the step succeeded. */
+    private boolean attempt(String subject, Step step) {
+        try {
+            step.run();
+            health.onCopied(subject);
+            return true;
+        } catch (IOException e) {
+            health.onFailed(subject, e);
+            if (System.nanoTime() - warnedNs >= WARN_INTERVAL_NS) {
+                warnedNs = System.nanoTime();
+                getContext().getLog().warn("{} cannot be copied from another control node: {}", subject, e.toString());
+            }
+            return false;
         }
     }
 }

@@ -251,7 +251,7 @@ class EphemeralRegistryTest extends RegistryFixture {
 
         assertThat(JSON.writeValueAsString(parsed)).isEqualTo(registry);
         assertThat(JSON.writeValueAsString(released.terms())).isEqualTo(terms);
-        new RegistryDatabase(database()).replace(parsed);
+        new RegistryDatabase(database()).replace(parsed.version() - 1, parsed);
         enrol(released, "c");
         pass(2);
         assertThat(stored().enrolled()).containsOnlyKeys("a", "c");

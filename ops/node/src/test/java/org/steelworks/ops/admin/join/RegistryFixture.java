@@ -35,7 +35,12 @@ abstract class RegistryFixture {
 
     Database database() throws Exception {
         return new Database(
-                Database.Kind.H2, "jdbc:h2:file:" + dir.resolve("journal") + ";DATABASE_TO_UPPER=false", "", "", 1);
+                Database.Kind.H2,
+                "jdbc:h2:file:" + dir.resolve("journal") + ";DATABASE_TO_UPPER=false",
+                "",
+                "",
+                1,
+                null);
     }
 
     /** Returns a control port whose registry port (control port + 100) is free. */

@@ -37,6 +37,6 @@ class SharedEphemeralRegistryTest extends EphemeralRegistryTest {
 
     @Override
     Database database() {
-        return new Database(Database.Kind.POSTGRESQL, postgres.url(), "steel", "", 1);
+        return new Database(Database.Kind.POSTGRESQL, postgres.url(), "steel", "", 1, null);
     }
 }

@@ -37,6 +37,6 @@ class SharedRegistryTest extends RegistryTest {
 
     @Override
     Database database() {
-        return new Database(Database.Kind.POSTGRESQL, postgres.url(), "steel", "", 1);
+        return new Database(Database.Kind.POSTGRESQL, postgres.url(), "steel", "", 1, null);
     }
 }

@@ -45,7 +45,7 @@ class WrongInvitationTest implements Fuzzed {
         Registrar registrar = new Registrar(
                 controlBundle,
                 authority.certificate(),
-                new RegistryDatabase(new Database(Database.Kind.H2, "jdbc:h2:mem:", "", "", 1)),
+                new RegistryDatabase(new Database(Database.Kind.H2, "jdbc:h2:mem:", "", "", 1, null)),
                 Map::of);
         ByteArrayOutputStream request = new ByteArrayOutputStream();
         byte[] key = Certificates.generateKeyPair().getPublic().getEncoded();

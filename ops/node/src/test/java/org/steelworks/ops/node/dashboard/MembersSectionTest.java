@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.ops.admin.join.EphemeralMachine;
 import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.node.status.ControlPlane;
 
 class MembersSectionTest {
     private static final List<String> GPU = List.of("gpu");
@@ -30,7 +31,8 @@ class MembersSectionTest {
                 List.of(),
                 List.of(
                         new EphemeralMachine("pod-a", 1, "id", GPU, 600),
-                        new EphemeralMachine("pod-b", 2, "id", GPU, 600)));
+                        new EphemeralMachine("pod-b", 2, "id", GPU, 600)),
+                ControlPlane.UNKNOWN);
 
         List<String> rows = List.of(
                 ClusterPage.render(Language.EN, cluster, PageRequest.EMPTY).split("<tr"));

@@ -40,7 +40,7 @@ class ProvidedTokenTest {
     private Tokens start(ProvidedToken... provided) throws IOException {
         Tokens tokens = open(provided);
         String url = "jdbc:h2:file:" + dir.resolve("journal") + ";DATABASE_TO_UPPER=false";
-        tokens.attachDatabase(new TokenDatabase(new Database(Database.Kind.H2, url, "", "", 1), false));
+        tokens.attachDatabase(new TokenDatabase(new Database(Database.Kind.H2, url, "", "", 1, null), false));
         tokens.sync("node-1");
         return tokens;
     }

@@ -43,6 +43,7 @@ import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.TestModels;
+import org.steelworks.core.witness.JournalSite;
 import org.steelworks.ops.node.access.AccessControl;
 import org.steelworks.ops.node.access.AccessSettings;
 import org.steelworks.ops.node.dashboard.Dashboard;
@@ -131,6 +132,7 @@ public final class RunningServer implements AutoCloseable {
                         return Behaviors.same();
                     });
                 }),
+                JournalSite.NONE,
                 Clock.systemUTC(),
                 () -> false,
                 UnaryOperator.identity()));
@@ -157,8 +159,9 @@ public final class RunningServer implements AutoCloseable {
         List<Endpoint> endpoints = new ArrayList<>(api.endpoints());
         Dashboard dashboard = new Dashboard(kit.system(), state, curves, api.history(), tokens, false);
         endpoints.addAll(dashboard.endpoints());
-        endpoints.addAll(
-                new DownloadRoute(kit.system(), scheduler, state, kit.spawn(DownloadHost.create())).endpoints());
+        endpoints.addAll(new DownloadRoute(
+                        kit.system(), scheduler, state, kit.spawn(DownloadHost.create(DownloadHost.Copies.NONE)))
+                .endpoints());
         HttpSettings settings = HttpSettings.from(config);
         router = new Router(
                 endpoints,

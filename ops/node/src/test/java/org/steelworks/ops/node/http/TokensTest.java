@@ -112,7 +112,7 @@ class TokensTest {
     void shouldShareTokensThroughTheDatabaseAndSurviveItsOutage() throws Exception {
         // An in-memory database exists only while a connection to it is open.
         String url = "jdbc:h2:mem:" + folder.getFileName() + ";DATABASE_TO_UPPER=false";
-        TokenDatabase database = new TokenDatabase(new Database(Database.Kind.H2, url, "", "", 1), true);
+        TokenDatabase database = new TokenDatabase(new Database(Database.Kind.H2, url, "", "", 1, null), true);
         Clock clock = Clock.fixed(Instant.ofEpochMilli(5), ZoneOffset.UTC);
         Tokens firstNode = openLegacyFile("one", clock);
         Tokens secondNode = openLegacyFile("two", clock);
@@ -162,6 +162,32 @@ class TokensTest {
     }
 
     @Test
+    void shouldRevokeATokenAgainIfTheDatabaseGoesBack() throws Exception {
+        String url = "jdbc:h2:mem:back-" + folder.getFileName() + ";DATABASE_TO_UPPER=false";
+        TokenDatabase database = new TokenDatabase(new Database(Database.Kind.H2, url, "", "", 1, null), true);
+        Clock clock = Clock.fixed(Instant.ofEpochMilli(5), ZoneOffset.UTC);
+        Tokens witness = openLegacyFile("one", clock);
+        Tokens away = openLegacyFile("two", clock);
+        try (Connection connection = DriverManager.getConnection(url)) {
+            witness.attachDatabase(database);
+            away.attachDatabase(database);
+            witness.sync("node");
+            Tokens.Issued eve = witness.create(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin");
+            away.sync("node");
+            witness.revoke(eve.entry().id());
+            connection.createStatement().execute("UPDATE steel_tokens SET revoked_ms = NULL");
+
+            Tokens restarted = Tokens.open(folder.resolve("one"), clock, new SecureRandom());
+            restarted.attachDatabase(database);
+
+            assertThat(restarted.sync("node")).containsExactly("token eve");
+            assertThat(restarted.byToken(eve.token())).isEmpty();
+            assertThat(away.sync("node")).isEmpty();
+            assertThat(away.byToken(eve.token())).isEmpty();
+        }
+    }
+
+    @Test
     void shouldMigrateTheTableOfAnEarlierRelease() throws Exception {
         String url = "jdbc:h2:mem:old-" + folder.getFileName() + ";DATABASE_TO_UPPER=false";
         Clock clock = Clock.fixed(Instant.ofEpochMilli(5), ZoneOffset.UTC);
@@ -182,7 +208,7 @@ class TokensTest {
             Tokens firstNode = openLegacyFile("one", clock);
             Tokens secondNode = openLegacyFile("two", clock);
             for (Tokens tokens : List.of(firstNode, secondNode)) {
-                tokens.attachDatabase(new TokenDatabase(new Database(Database.Kind.H2, url, "", "", 1), true));
+                tokens.attachDatabase(new TokenDatabase(new Database(Database.Kind.H2, url, "", "", 1, null), true));
                 tokens.sync("node");
             }
 

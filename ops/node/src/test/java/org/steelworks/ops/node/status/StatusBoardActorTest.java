@@ -300,8 +300,13 @@ class StatusBoardActorTest {
             kit.system().receptionist().tell(Receptionist.find(JobScheduler.NOTICES, listings.getRef()));
             var found = listings.receiveMessage(DEADLINE).getServiceInstances(JobScheduler.NOTICES);
             assertThat(found).hasSize(2);
-            found.forEach(board -> board.tell(
-                    new SchedulerNotice("pekko://a", false, Reason.plain("no room"), START_MS, DeviceReport.EMPTY)));
+            found.forEach(board -> board.tell(new SchedulerNotice(
+                    "pekko://a",
+                    false,
+                    Reason.plain("no room"),
+                    START_MS,
+                    DeviceReport.EMPTY,
+                    SchedulerNotice.Journal.UNKNOWN)));
             return found;
         });
         assertThat(next(queue).value())

@@ -24,7 +24,7 @@ class SystemStatsParserTest {
         Path workingDir = Path.of("").toAbsolutePath();
 
         List<NodeFigures.Disk> disks =
-                ResourceSampler.disks(workingDir, List.of(workingDir.getParent(), Path.of("/no/such/folder")));
+                ResourceSampler.disks(List.of(workingDir), List.of(workingDir.getParent(), Path.of("/no/such/folder")));
 
         assertThat(disks)
                 .extracting(NodeFigures.Disk::path)

@@ -193,8 +193,10 @@ class FolderCopyTest {
 
         FolderCopy reverseCopy = new FolderCopy(remoteDir, new JobsFolder(ours, tracker, nowNs::get));
         assertThatThrownBy(() -> reverseCopy.copySubfolders(RUN)).hasMessageContaining("has later steps");
-        assertThat(reverseCopy.catchUp(RUN)).isFalse();
-        assertThat(copy.catchUp(RUN)).isTrue();
+        assertThat(reverseCopy.isBehind(RUN)).isFalse();
+        assertThat(copy.isBehind(RUN)).isTrue();
+        copy.catchUp(RUN);
+        assertThat(copy.isBehind(RUN)).isFalse();
         assertThat(files(ours)).isEqualTo(newest).isEqualTo(files(remoteDir));
     }
 

@@ -27,7 +27,12 @@ public final class FolderLock implements Closeable {
     public static final String FILE = "run.lock";
 
     private static final long RETRY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(50);
+    /** The file has the fencing token in this many bytes, and then the name of a holder that has stored it. */
     private static final int FENCE_BYTES = 64;
+
+    private static final int MAX_HOLDER_BYTES = 200;
+    private static volatile String holderName =
+            "process " + ProcessHandle.current().pid();
     /** The files that this process has locked or is trying to lock. */
     private static final Set<Path> LOCKED_FILES = ConcurrentHashMap.newKeySet();
 
@@ -35,6 +40,19 @@ public final class FolderLock implements Closeable {
     private final FileLock lock;
     private final Path file;
     private final long fence;
+
+    /**
+     * What another process can see of a lock.
+     *
+     * @param holder who holds it, or empty if it is free
+     * @param fence the stored fencing token, or 0. It is 0 too while this process holds the lock
+     */
+    public record State(String holder, long fence) {}
+
+    /** Names this process in the locks that it takes. */
+    public static void nameHolder(String node) {
+        holderName = "node " + node + " (process " + ProcessHandle.current().pid() + ")";
+    }
 
     private FolderLock(FileChannel channel, FileLock lock, Path file, long fence) {
         this.channel = channel;
@@ -55,8 +73,9 @@ public final class FolderLock implements Closeable {
         FolderLock acquired = open(dir, fence, waitNs, lockedMessage);
         try {
             acquired.checkNotFenced();
-            acquired.channel.write(
-                    ByteBuffer.wrap(String.format("%020d%n", fence).getBytes(StandardCharsets.UTF_8)), 0);
+            String text = String.format("%020d%n%43s%s%n", fence, "", holderName);
+            int length = acquired.channel.write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)), 0);
+            acquired.channel.truncate(length);
             acquired.channel.force(true);
             return acquired;
         } catch (IOException | RuntimeException e) {
@@ -89,15 +108,25 @@ public final class FolderLock implements Closeable {
 
     /** Whether any live process, including this one, holds the lock. Needs no write permission. */
     public static boolean isLocked(Path dir) throws IOException {
+        return !inspect(dir).holder().isEmpty();
+    }
+
+    /** Reads the state of a folder's lock without taking it. Needs no write permission. */
+    public static State inspect(Path dir) throws IOException {
         Path file = dir.toRealPath().resolve(FILE);
         if (!Files.exists(file)) {
-            return false;
+            return new State("", 0);
         }
         if (!LOCKED_FILES.add(file)) {
-            return true;
+            return new State(holderName, 0);
         }
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-            return channel.tryLock(0, Long.MAX_VALUE, true) == null;
+            boolean free = channel.tryLock(0, Long.MAX_VALUE, true) != null;
+            String holder = text(channel, FENCE_BYTES, MAX_HOLDER_BYTES).replaceAll("[^\\w ()-]", "");
+            String fence = text(channel, 0, FENCE_BYTES);
+            return new State(
+                    free ? "" : holder.isEmpty() ? "another process" : holder,
+                    fence.matches("0*[0-9]{1,18}") ? Long.parseLong(fence) : 0);
         } finally {
             LOCKED_FILES.remove(file);
         }
@@ -140,14 +169,22 @@ public final class FolderLock implements Closeable {
      * machines.
      */
     void checkNotFenced() throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate(FENCE_BYTES);
-        int read = channel.read(bytes, 0);
-        String text = new String(bytes.array(), 0, Math.max(0, read), StandardCharsets.UTF_8).strip();
-        long newest = text.isEmpty() ? 0 : Long.parseLong(text);
+        long newest = storedFence(channel);
         if (newest > fence) {
             throw new IOException(file + " has fencing number " + newest + ", this coordinator has " + fence
                     + ": a newer one owns the run");
         }
+    }
+
+    private static long storedFence(FileChannel channel) throws IOException {
+        String text = text(channel, 0, FENCE_BYTES);
+        return text.isEmpty() ? 0 : Long.parseLong(text);
+    }
+
+    private static String text(FileChannel channel, long from, int maxBytes) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(maxBytes);
+        int read = channel.read(bytes, from);
+        return new String(bytes.array(), 0, Math.max(0, read), StandardCharsets.UTF_8).strip();
     }
 
     @Override

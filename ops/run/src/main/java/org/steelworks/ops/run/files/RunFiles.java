@@ -73,8 +73,6 @@ public final class RunFiles implements RunStorage {
     private static final Logger LOG = LoggerFactory.getLogger(RunFiles.class);
     /** How long to wait for a previous coordinator on this machine to release the folder. */
     public static final Duration LOCK_WAIT = Duration.ofSeconds(15);
-    /** The wait for a coordinator on another machine. A file server keeps a dead client's locks for up to 90 s. */
-    public static final Duration LOCK_WAIT_SHARED = Duration.ofMinutes(2);
 
     private static final long GROUP_CHECK_MS = 50;
     private static final long SPACE_CHECK_MS = 500;

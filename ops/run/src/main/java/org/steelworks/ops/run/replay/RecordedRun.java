@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.catalog.NewerCopy;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Arithmetic;
@@ -69,6 +70,7 @@ public final class RecordedRun implements Closeable {
      * @param confined whether a reward program runs without the node's tokens
      */
     public static RecordedRun open(Path dir, Path checkpoints, boolean confined) throws IOException {
+        NewerCopy.requireCurrent(dir);
         Path folder = folder(dir);
         StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(folder), "");
         try {

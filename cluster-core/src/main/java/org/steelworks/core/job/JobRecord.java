@@ -1,0 +1,85 @@
+package org.steelworks.core.job;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.steelworks.core.device.DeviceKind;
+import org.steelworks.core.device.Trust;
+import org.steelworks.core.recipe.RecipeException;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.schedule.WorkerHours;
+import org.steelworks.core.witness.Fact;
+
+/**
+ * Everything that the journal knows of one job, as snapshots and witnesses store it. Fields of this record and of
+ * {@link Job} may only be added.
+ *
+ * @param version see {@link Fact#version}
+ * @param live null if the job was deleted
+ * @param deletion null unless the job was deleted
+ * @param usage null if the job never had workers
+ */
+public record JobRecord(String id, long version, Live live, Deletion deletion, WorkerHours.Account usage) {
+    /** The version of a deleted job is at least this, so that no other copy brings the job back. */
+    static final long DELETED = 1L << 60;
+
+    /** Each field except {@code job} may be null. */
+    record Live(
+            Job job,
+            String clientKey,
+            String requestDigest,
+            JobEvent.Regrouped generation,
+            Integer unfinishedStarts,
+            Trust trust,
+            DeviceKind chosenKind,
+            DeviceKind ownKind,
+            boolean repair,
+            Result result) {}
+
+    /**
+     * What remains of a deleted job.
+     *
+     * @param node the control node that deleted it
+     */
+    public record Deletion(long submittedMs, String dir, String owner, boolean files, String node) {}
+
+    /** The checkpoint with which a job's last run ended, and the control node that saved it. */
+    public record Result(long step, String node) {}
+
+    public static JobRecord of(Fact fact) throws JsonProcessingException {
+        return fact.read(JobRecord.class);
+    }
+
+    /** Whether a fact of this version is that of a deleted job. */
+    public static boolean isDeletion(long version) {
+        return version >= DELETED;
+    }
+
+    /** Tells two jobs with one id apart. */
+    long submittedMs() {
+        return live == null ? deletion.submittedMs() : live.job().submittedMs();
+    }
+
+    public Path dir() {
+        return Path.of(live == null ? deletion.dir() : live.job().dir());
+    }
+
+    /** Returns empty while the job has a run, and if its folder is not meant to have the checkpoint. */
+    public Optional<Result> resultInFolder() {
+        if (live == null || live.result() == null) {
+            return Optional.empty();
+        }
+        try {
+            String elsewhere = RecipeReader.yamlValuesByKey(live.job().recipe(), ActiveRuns.RECIPE_FILE, dir())
+                    .getOrDefault("checkpoint.dir", "null");
+            return elsewhere.equals("null") ? Optional.of(live.result()) : Optional.empty();
+        } catch (RecipeException e) {
+            // The job reports the invalid recipe when it is resumed.
+            return Optional.empty();
+        }
+    }
+
+    JobRecord withVersion(long next) {
+        return new JobRecord(id, next, live, deletion, usage);
+    }
+}
