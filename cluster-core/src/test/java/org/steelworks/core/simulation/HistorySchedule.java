@@ -1,0 +1,94 @@
+package org.steelworks.core.simulation;
+
+import static org.steelworks.core.simulation.SimWorld.MS;
+
+import java.util.SplittableRandom;
+import org.steelworks.core.run.machine.AuditSettings;
+
+/**
+ * A schedule in which the journal and the control nodes' disks go back in time, amid requests. A fault waits until another
+ * copy has everything that it destroys, so no acknowledged request may be lost.
+ */
+final class HistorySchedule {
+    private static final int SPAN_MS = 12_000;
+
+    final SimWorld world;
+
+    private final SplittableRandom random;
+
+    HistorySchedule(long seed) {
+        world = new SimWorld(seed, false);
+        random = world.random;
+        world.witnesses.enabled = true;
+        world.minTickNs = 200 * MS;
+        world.leafNs = (100 + random.nextInt(300)) * MS;
+        world.chanceFactor = 0;
+        world.faultsEndNs = SPAN_MS * MS;
+        for (int slots = 1 + random.nextInt(2); slots > 0; slots--) {
+            world.schedule(0, world.addSlot(slots)::boot);
+        }
+        for (int i = 0; i < 3; i++) {
+            SimJob job = newJob();
+            world.schedule(i == 2 ? world.faultsEndNs : MS * i * random.nextInt(SPAN_MS), () -> world.user.submit(job));
+        }
+        atRandomTimes(3, this::request);
+        atRandomTimes(12, world.tokens::step);
+        atRandomTimes(2, this::backUp);
+        atRandomTimes(
+                1, () -> world.when(this::canGoBack, () -> world.witnesses.sendOtherAway(random.nextInt(4000) * MS)));
+        atRandomTimes(2, () -> world.when(this::canGoBack, this::goBack));
+    }
+
+    private void atRandomTimes(int least, Runnable action) {
+        for (int i = least + random.nextInt(least + 1); i > 0; i--) {
+            world.schedule(random.nextInt(SPAN_MS) * MS, action);
+        }
+    }
+
+    private SimJob newJob() {
+        SimJob job = new SimJob(world, new SimValues(2, 1, 3 + random.nextInt(8), 4, 2 + random.nextInt(4), 0, false));
+        job.devices.settings = AuditSettings.OFF;
+        job.priority = random.nextInt(2);
+        return job;
+    }
+
+    private void request() {
+        SimJob job = world.jobs.get(random.nextInt(world.jobs.size()));
+        switch (random.nextInt(4)) {
+            case 0 -> world.user.stop(job);
+            case 1 -> world.user.delete(job);
+            case 2 -> world.user.setPriority(job, random.nextInt(3));
+            default -> world.user.addData(job);
+        }
+    }
+
+    private void backUp() {
+        world.witnesses.backUp();
+        world.tokens.backUp();
+    }
+
+    private boolean canGoBack() {
+        return world.control.canBeSuperseded() && world.witnesses.areBothCurrent();
+    }
+
+    /** The journal, a disk or both go back. The scheduler survives that, restarts, or moves to the other node. */
+    private void goBack() {
+        int what = random.nextInt(3);
+        int scheduler = random.nextInt(3);
+        if (scheduler > 0) {
+            world.control.kill();
+        }
+        if (what != 0) {
+            world.journal.goBack();
+            world.tokens.putBackDatabase();
+        }
+        if (what != 1) {
+            int node = scheduler == 0 ? 1 - world.witnesses.leader() : random.nextInt(2);
+            world.witnesses.putBack(node);
+            world.tokens.putBackNode(node);
+        }
+        if (scheduler == 2) {
+            world.control.startOnTheOtherNode();
+        }
+    }
+}

@@ -1,0 +1,25 @@
+package org.steelworks.core.simulation;
+
+import org.junit.jupiter.api.Test;
+
+/** Simulates journals and disks that go back in time. It takes the properties of {@link ClusterSimulationTest}. */
+class HistorySimulationTest {
+    private static final int SCHEDULES = SimCoverage.schedules(100);
+
+    @Test
+    void shouldLoseNoFactWhileACopyOfItLives() {
+        SimCoverage coverage = new SimCoverage();
+        for (long seed : SimCoverage.seeds(SCHEDULES)) {
+            SimWorld world = new HistorySchedule(seed).world;
+            world.run();
+            coverage.add(world);
+        }
+        coverage.assertMoreThan(
+                SCHEDULES / 10,
+                Situation.JOURNAL_WENT_BACK,
+                Situation.DISK_WENT_BACK,
+                Situation.JOB_RECOVERED,
+                Situation.REVOCATION_RESTORED);
+        coverage.assertMoreThan(SCHEDULES / 100, Situation.RESULT_ELSEWHERE);
+    }
+}
