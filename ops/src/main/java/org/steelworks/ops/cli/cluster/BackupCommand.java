@@ -18,7 +18,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel backup}. */
 @Command(
         name = "backup",
-        description = "Back up a node's folder, with its jobs, runs and tokens, to one file. Stop the node first.",
+        description = "Back up a control node's jobs, runs, tokens and keys to one file. The node may be running.",
         mixinStandardHelpOptions = true,
         footer = {"", "Keep the file secret: it contains the cluster's tokens. steel restore FILE restores it."})
 public final class BackupCommand implements Callable<Integer> {

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.zip.ZipFile;
@@ -22,6 +23,7 @@ import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.SteelProcess;
 import org.steelworks.ops.cli.TinyRun;
 import org.steelworks.ops.cli.TrainedRun;
 import org.steelworks.ops.node.wiring.LocalNode;
@@ -57,24 +59,31 @@ class BackupSystemTest {
     @Test
     void shouldRestoreJobsAndRuns() throws Exception {
         Path file = dir.resolve("node.zip");
+        Path live = dir.resolve("live.zip");
         JobId id;
         try (LocalNode node = start()) {
             id = trainJob(node);
-            CliRun backupWhileRunning = CliRun.of("backup", dir.resolve("node"), "--out", file);
-            assertThat(backupWhileRunning.exitCode()).isNotZero();
-            assertThat(backupWhileRunning.err()).contains("is running: stop it first");
+            // Closing a descriptor of the H2 file in this process would release the node's lock.
+            Path log = dir.resolve("backup.log");
+            Process backup = SteelProcess.start(log, List.of(), List.of("backup", dir.resolve("node"), "--out", live));
+            assertThat(backup.waitFor()).as(Files.readString(log)).isZero();
 
             CliRun support = CliRun.of("support", dir.resolve("node"), "--out", dir.resolve("support.zip"));
             assertThat(support.exitCode()).as(support.err()).isZero();
             assertSupportBundleHasNoToken(Files.readString(node.tokenFile()).strip(), id);
         }
-        assertThat(file).doesNotExist();
         CliRun backup = CliRun.of("backup", dir.resolve("node"), "--out", file);
         assertThat(backup.exitCode()).as(backup.err()).isZero();
         assertThat(CliRun.of("restore", file).err()).contains("already exists: move it away first");
         new DirectoryStore(dir).delete("node");
 
         assertDamagedBackupIsRejected(file);
+        assertRestores(file, id);
+        new DirectoryStore(dir).delete("node");
+        assertRestores(live, id);
+    }
+
+    private void assertRestores(Path file, JobId id) throws Exception {
         CliRun restored = CliRun.of("restore", file);
 
         assertThat(restored.exitCode()).as(restored.err()).isZero();
