@@ -96,6 +96,7 @@ public final class ClusterTable {
     static void status(JsonNode status, PrintWriter out) {
         AlertList.print(status, out);
         MemberTable.print(status, out);
+        ControlLines.print(status, out);
         out.println();
         printFields(
                 status.path("workers"),
