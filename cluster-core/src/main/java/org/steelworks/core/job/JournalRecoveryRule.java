@@ -52,6 +52,9 @@ final class JournalRecoveryRule {
             if (copy.live() != null || own != null) {
                 report = report.with(copy.live() == null ? Kind.DELETIONS : Kind.JOBS, List.of(copy.id()));
             }
+        } else if (copy.version() > own.version()) {
+            // The job has changed and changed back. Without this version, a copy of the state in between would win.
+            jobs.add(copy);
         }
     }
 

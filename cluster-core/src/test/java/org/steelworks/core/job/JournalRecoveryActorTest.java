@@ -138,6 +138,23 @@ class JournalRecoveryActorTest {
     }
 
     @Test
+    void shouldTakeTheVersionOfAJobThatHasChangedBack() {
+        JobTable table = new JobTable().apply(new JobEvent.SchedulerStarted(1, 1, "node", true, "node"));
+        JobRecord own = deleted(JobRecord.DELETED + 5);
+        table.apply(new JobEvent.Recovered(1, 2, List.of(own), null, 0, null));
+        JournalRecoveryRule rule = new JournalRecoveryRule(table, 3);
+
+        rule.addJob(deleted(own.version() + 2), false);
+        rule.events().forEach(table::apply);
+
+        assertThat(table.record(own.id()).version()).isEqualTo(own.version() + 2);
+    }
+
+    private static JobRecord deleted(long version) {
+        return new JobRecord(FIRST.value(), version, null, new JobRecord.Deletion(1, "/a", "", false, "node"), null);
+    }
+
+    @Test
     void shouldFillAnEmptyDatabase() throws IOException {
         goBack();
         Files.delete(folder.resolve("journal.mv.db"));

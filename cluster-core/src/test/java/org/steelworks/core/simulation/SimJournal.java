@@ -190,7 +190,8 @@ final class SimJournal {
         return events.size() >= term.events()
                 && events.get(events.size() - (int) term.events()).payload() instanceof JobEvent.SchedulerStarted first
                 && first.fence() == term.fence()
-                && first.atMs() == term.startedMs();
+                && first.atMs() == term.startedMs()
+                && ((JobEvent) events.get(events.size() - 1).payload()).fence() == term.fence();
     }
 
     private void dropAfter(int count) {

@@ -145,6 +145,7 @@ public final class SimWitnesses {
     }
 
     void sendOtherAway(long durationNs) {
+        world.note(() -> name(1 - leader) + " is away for " + durationNs / 1_000_000 + " ms");
         otherAwayUntilNs = world.now() + durationNs;
         restarts++;
     }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.architecture;
 
+import org.steelworks.core.witness.WitnessProtocol;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -42,6 +43,7 @@ class WireShapesTest {
             WorkerControl.Message.class,
             CopyProtocol.Message.class,
             StandbyProtocol.Message.class,
+            WitnessProtocol.Message.class,
             EvalProtocol.Message.class);
 
     @Test
