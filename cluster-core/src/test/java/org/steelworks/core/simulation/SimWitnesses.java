@@ -28,7 +28,11 @@ public final class SimWitnesses {
 
         private final Map<String, Fact> facts = new HashMap<>();
 
+        /** A disk changes only while its node is down, so no write arrives before a scheduler has listed it again. */
+        private boolean unlisted;
+
         private void replaceWith(Disk other) {
+            unlisted = true;
             List.of(copiedSteps, notes, facts).forEach(Map::clear);
             copiedSteps.putAll(other.copiedSteps);
             notes.putAll(other.notes);
@@ -47,6 +51,7 @@ public final class SimWitnesses {
 
         @Override
         public NavigableMap<String, Long> versions() {
+            unlisted = false;
             NavigableMap<String, Long> versions = new TreeMap<>();
             facts.forEach((key, fact) -> versions.put(key, fact.version()));
             return versions;
@@ -63,7 +68,10 @@ public final class SimWitnesses {
         }
 
         @Override
-        public void write(Fact fact) {
+        public void write(Fact fact) throws IOException {
+            if (unlisted) {
+                throw new IOException("the node has restarted");
+            }
             facts.put(fact.key(), fact);
         }
 
