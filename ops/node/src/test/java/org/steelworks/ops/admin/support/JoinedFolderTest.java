@@ -93,7 +93,7 @@ class JoinedFolderTest {
         try (FileChannel channel = FileChannel.open(journal, StandardOpenOption.WRITE);
                 FileLock journalLock = channel.lock()) {
             assertThatThrownBy(() -> NodeBackup.write(node, zip, (done, total) -> {}))
-                    .hasMessageContaining("is running: stop it first");
+                    .hasMessageContaining("is running, and has no copy of its journal yet");
             assertThat(journalLock.isValid()).isTrue();
         }
         assertThat(dir).isDirectoryNotContaining("glob:**/out.zip*");
