@@ -1,6 +1,5 @@
 package org.steelworks.ops.architecture;
 
-import org.steelworks.core.witness.WitnessProtocol;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -22,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.steelworks.core.job.JobMessage;
 import org.steelworks.core.kryo.KryoRegistry;
 import org.steelworks.core.protocol.WireProtocol;
+import org.steelworks.core.witness.WitnessProtocol;
 import org.steelworks.ops.jobs.eval.EvalProtocol;
 import org.steelworks.ops.node.process.WorkerControl;
 import org.steelworks.ops.platform.health.StatusMessage;
