@@ -14,7 +14,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.ops.platform.health.ActorHealth;
 import org.steelworks.ops.platform.health.ActorView;
-import org.steelworks.ops.platform.health.CountedMailboxes;
+import org.steelworks.core.health.CountedMailboxes;
 
 /**
  * Reports the health of a node's actors to all status boards. It checks for changes twice a second, but reports mere

@@ -1,2 +1,2 @@
-/** Message counts, delays and failures of a node's actors. */
+/** The health of actors and workers, as nodes report it to each other. */
 package org.steelworks.ops.platform.health;

@@ -1,4 +1,4 @@
-package org.steelworks.ops.platform.health;
+package org.steelworks.core.health;
 
 import com.typesafe.config.Config;
 import java.util.concurrent.ConcurrentLinkedQueue;

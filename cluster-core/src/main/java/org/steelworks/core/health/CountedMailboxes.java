@@ -1,4 +1,4 @@
-package org.steelworks.ops.platform.health;
+package org.steelworks.core.health;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
