@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Function;
+import java.util.function.LongPredicate;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
@@ -126,8 +127,16 @@ public final class CheckpointLocation {
      * @throws NewerCopy.Behind if another control node has a newer checkpoint of the run
      */
     public static SearchResult newest(Path path, Function<CheckpointFolder, String> check) throws IOException {
+        return newest(path, step -> true, check);
+    }
+
+    /** Searches only the checkpoints of some steps. */
+    public static SearchResult newest(Path path, LongPredicate steps, Function<CheckpointFolder, String> check)
+            throws IOException {
         NewerCopy.requireCurrent(path);
-        List<CheckpointCatalog.Listing> listings = catalog(path).list();
+        List<CheckpointCatalog.Listing> listings = catalog(path).list().stream()
+                .filter(listing -> steps.test(listing.step()))
+                .toList();
         Chapter currentChapter = Files.isDirectory(path.resolve(FOLDER))
                 ? StepLedgerReader.chapter(new DirectoryStore(path), "")
                 : Chapter.first(null);

@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.Set;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.steelworks.core.health.ActorHealth;
 import org.steelworks.core.hub.HubReference;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.AutoKeys;
@@ -94,17 +94,17 @@ final class ActiveRuns {
         // Download hub models before reading the recipe. After a failover, this node may not even have a model's
         // configuration.
         List<HubReference> models = recipes.hubNames(job.recipe(), RECIPE_FILE, Path.of(job.dir()));
+        Behavior<RunCommand> whole = models.isEmpty()
+                ? run
+                : launcher.downloadAndLaunch(new DownloadRequest(
+                        models,
+                        RecipeReader.hubData(job.recipe(), Path.of(job.dir())),
+                        job.step(),
+                        updates,
+                        () -> run,
+                        confined));
         ActorRef<RunCommand> actor = context.spawnAnonymous(
-                models.isEmpty()
-                        ? run
-                        : launcher.downloadAndLaunch(new DownloadRequest(
-                                models,
-                                RecipeReader.hubData(job.recipe(), Path.of(job.dir())),
-                                job.step(),
-                                updates,
-                                () -> run,
-                                confined)),
-                DispatcherSelector.blocking());
+                ActorHealth.monitored("job run", id.value(), whole), ActorHealth.blockingProps());
         context.watch(actor);
         jobByActor.put(actor, id);
         slots.put(id, new RunSlot(number, restarts, stepAtRestart, job.minWorkers(), actor, updates));

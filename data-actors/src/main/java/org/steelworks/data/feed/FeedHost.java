@@ -5,13 +5,13 @@ import java.util.HashMap;
 import java.util.Map;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+import org.steelworks.core.health.ActorHealth;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.data.shard.ShardCopies;
@@ -137,8 +137,10 @@ public final class FeedHost extends AbstractBehavior<FeedHost.Command> {
             refuse(feed, "it feeds " + MAX_RUNS + " runs already, which is its limit");
             return;
         }
-        ActorRef<ShardSupervisor.Command> supervisor =
-                getContext().spawnAnonymous(ShardSupervisor.create(agent, copies, node), DispatcherSelector.blocking());
+        ActorRef<ShardSupervisor.Command> supervisor = getContext()
+                .spawnAnonymous(
+                        ActorHealth.monitored("feed", run.value(), ShardSupervisor.create(agent, copies, node)),
+                        ActorHealth.blockingProps());
         getContext().watchWith(supervisor, new SupervisorStopped(run));
         getContext().watchWith(feed.replyTo(), new RequesterTerminated(run, feed.replyTo()));
         runs.put(run, new HostedRun(supervisor, feed));

@@ -27,7 +27,7 @@ import org.steelworks.ops.browser.TestBrowser;
 @Timeout(900)
 class Screenshots {
     private static final Path DOCS = Path.of("../docs").toAbsolutePath().normalize();
-    private static final int WIDTH = 1280;
+    private static final int WIDTH = 1440;
     private static final int MARGIN = 12;
     private static final int KILL_STEP = 50;
     private static final String JOB = "pretrain-0001";
@@ -105,7 +105,10 @@ class Screenshots {
         Page page = visit.page();
         visit.signIn(url, Files.readString(token()).strip());
         page.navigate(url + "/ui/runs/" + JOB);
+        page.waitForSelector("#chart-loss canvas");
         save(page, "run.png", "#chart-loss");
+        page.navigate(url + "/ui/cluster");
+        save(page, "tree.png", "#control");
         page.navigate(url + "/");
         save(page, "overview.png", "#workers");
     }

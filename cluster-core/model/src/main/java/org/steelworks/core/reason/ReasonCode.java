@@ -189,6 +189,7 @@ public enum ReasonCode {
     AUDIT_REPEATED("the results of step {0} differ between workers, so three workers compute each leaf"),
     AUDIT_FAULTY("{0} repeatedly computed wrong results in the audit of step {1}, where other workers agreed:"
             + " the steps after {2} may be wrong"),
+    AUDIT_FOUND("{0} repeatedly computed wrong results in the audit of step {1}, where other workers agreed"),
     AUDIT_DISPUTED("an audit found different results on {0}: the steps after {1} may be wrong, and the last"
             + " checkpoint before them is kept"),
     AUDIT_MISSED("steps {0} to {1} are unverified, because no clean audit covers the work of {2}"),

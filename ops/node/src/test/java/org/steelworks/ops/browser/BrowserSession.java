@@ -60,6 +60,12 @@ public final class BrowserSession {
                 + ".map(fault => fault.id + ': ' + fault.nodes[0].html)");
     }
 
+    /** Returns what is wider than its place: the page itself, and tables that would need scrolling. */
+    public List<?> cutOff() {
+        return (List<?>) page.evaluate("[document.documentElement, ...document.querySelectorAll('.scroll,pre')]"
+                + ".filter(box => box.scrollWidth > box.clientWidth + 1).map(box => box.ariaLabel || box.tagName)");
+    }
+
     /** Closes the session, and asserts that all requests went to this server and that no console errors remain. */
     public void closeAndVerify(String server) {
         context.close();

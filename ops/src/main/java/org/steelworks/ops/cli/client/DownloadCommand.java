@@ -55,6 +55,12 @@ public final class DownloadCommand implements Callable<Integer> {
             description = "Model name in the model card (default: the name of DIR).")
     private String name;
 
+    @Option(
+            names = "--step",
+            paramLabel = "S",
+            description = "Step of the checkpoint to download (default: the newest).")
+    private Long step;
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         ExportCommand.dtype(dtype);
@@ -83,7 +89,8 @@ public final class DownloadCommand implements Callable<Integer> {
 
     private void download(ApiClient client, Path target) throws IOException {
         String title = name == null ? target.getFileName().toString() : name;
-        String query = "dtype=" + dtype + "&name=" + URLEncoder.encode(title, StandardCharsets.UTF_8);
+        String query = "dtype=" + dtype + (step == null ? "" : "&step=" + step) + "&name="
+                + URLEncoder.encode(title, StandardCharsets.UTF_8);
         try (ArchiveStream archive = new ArchiveStream(extraQuery -> client.download(id, query + extraQuery), err());
                 DownloadFolder folder = new DownloadFolder(target, archive.size())) {
             archive.notes().forEach(err()::println);

@@ -129,7 +129,7 @@ public final class CompareCommand implements Callable<Integer> {
                                     + " padding, and first scores its first samples with padding. Score the models on the same data with steel eval");
         }
         if (svg != null) {
-            Files.writeString(svg, new LineChart(metric + " over steps", curves, List.of()).standalone());
+            Files.writeString(svg, new LineChart(metric + " over steps", curves).standalone());
             spec.commandLine().getErr().println("wrote " + svg);
         }
         return 0;

@@ -18,7 +18,7 @@ import org.steelworks.gpu.tensor.DeviceMissingException;
  * weakest.
  */
 final class ClusterHardware {
-    private static final Set<String> UNAVAILABLE = Set.of("lost", "stopped", "drained", "excluded");
+    private static final Set<String> UNAVAILABLE = Set.of("lost", "restarting", "stopped", "drained", "excluded");
     private static final GpuBudget ASSUMED_GPU = GpuBudget.ofSize(24L << 30);
 
     private ClusterHardware() {}

@@ -211,15 +211,18 @@ class BlameSystemTest {
 
         page.click("#forks a.button");
         page.waitForSelector("#legend");
-        assertThat(page.locator("#chart-loss path.chart-line").count()).isEqualTo(3);
+        page.locator("#chart-loss .u-over").hover();
+        page.waitForSelector("#chart-loss .readout div");
+        assertThat(page.locator("#chart-loss .readout div").count()).isEqualTo(3);
         assertThat(page.innerText("#legend")).contains(" 70", " 42");
         assertThat(page.innerText("#keys")).contains("train.optimizer.betas", "[0.9, 0.99]", "train.skip_samples");
         checkAndScreenshot(visit, "runs-" + name);
 
-        page.click("#legend li:first-child a");
-        Locator chart = page.locator("#chart-loss svg");
+        page.navigate(url + page.getAttribute("#legend li:first-child a", "href") + "?from=1&to=" + STEPS);
+        Locator chart = page.locator("#chart-loss .u-over");
+        chart.waitFor();
         BoundingBox box = chart.boundingBox();
-        double x = (64 + (SPIKE_STEP - 1) * 560.0 / (STEPS - 1)) / 640 * box.width;
+        double x = (SPIKE_STEP - 1) * box.width / (STEPS - 1);
         chart.click(new Locator.ClickOptions().setPosition(x, box.height / 2));
         page.waitForURL(url + "/ui/runs/" + JOB + "/samples?step=" + SPIKE_STEP);
         assertThat(page.locator("#samples > li").count()).isEqualTo(BATCH);

@@ -4,8 +4,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Keeps secrets out of support bundles. */
-final class Redaction {
+/** Keeps secrets out of support bundles and pages. */
+public final class Redaction {
     private static final String PLACEHOLDER = "(left out)";
     /** Matches the names of files that contain too many secrets to redact. */
     private static final Pattern FILES = Pattern.compile(
@@ -15,6 +15,10 @@ final class Redaction {
     /** Patterns of secrets in text. Group 1 captures the prefix before the secret, which is kept. */
     private static final List<Pattern> SECRET_PATTERNS = List.of(
             Pattern.compile("(\\b)steel_[A-Za-z0-9_-]{16,}"),
+            Pattern.compile("(\\b)(?:hf_|sk-|gh[pousr]_)[A-Za-z0-9_-]{16,}"),
+            Pattern.compile(
+                    "(?i)(--(?:[a-z]+[-_])?(?:password|secret|key|token)(?:\",\\s*\"|\\s+(?![\"'-])))[^\\s\"]{3,}"),
+            Pattern.compile("(?i)([?&](?:sig|key|auth)=)[^\\s\"'&]+"),
             Pattern.compile("(?i)(bearer\\s+)[!-~]{8,}"),
             Pattern.compile("(hooks\\.slack\\.com/|/open-apis/bot/v2/hook/|--notify[= ](?=\\S*://))[^\\s\"'\\\\]+"),
             Pattern.compile("((?:Credential|Signature)=)[\\w%/+-]{8,}"),
@@ -29,7 +33,7 @@ final class Redaction {
         return FILES.matcher(file.getFileName().toString()).matches();
     }
 
-    static String redact(String text) {
+    public static String redact(String text) {
         String redacted = text;
         for (Pattern secret : SECRET_PATTERNS) {
             redacted = secret.matcher(redacted).replaceAll("$1" + PLACEHOLDER);

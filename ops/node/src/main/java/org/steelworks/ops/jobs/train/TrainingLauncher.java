@@ -23,6 +23,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.StashBuffer;
 import org.steelworks.checkpoint.policy.SaveSchedule;
 import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.health.ActorHealth;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.JobAnswer;
@@ -49,7 +50,6 @@ import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.ops.jobs.eval.DpoReferenceJob;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.JobTasks;
-import org.steelworks.ops.platform.health.ActorHealth;
 import org.steelworks.ops.run.curves.RunSinks;
 import org.steelworks.ops.run.curves.StepListener;
 import org.steelworks.ops.run.data.AddedShards;
@@ -115,7 +115,6 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             Consumer<RunObservation> watcher,
             Clock clock,
             StepListener meters,
-            ActorHealth health,
             Function<Path, Replication> copies) {}
 
     private final RunRequest request;
@@ -438,7 +437,12 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         inputChanges = prepared.run().inputChanges();
         ActorRef<RunFeeder.Report> reports = getContext().messageAdapter(RunFeeder.Report.class, FeederReport::new);
         feeder = getContext()
-                .spawn(RunFeeder.create(prepared.shards(), request.fence(), node.localFeedNode(), reports), "feeder");
+                .spawn(
+                        ActorHealth.monitored(
+                                "feeder",
+                                RunFeeder.create(prepared.shards(), request.fence(), node.localFeedNode(), reports)),
+                        "feeder",
+                        ActorHealth.props());
         getContext().watch(feeder);
         return this;
     }
@@ -661,11 +665,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private Behavior<RunCoordinator.Command> coordinator(
             RunAssignment assignment, RunFiles runFiles, ActorRef<RunUpdate> parent) {
-        return node.health()
-                .monitored(
-                        RunCoordinator.Command.class,
-                        "run coordinator",
-                        RunCoordinator.create(assignment, runFiles, feed, parent, node.clock()));
+        return ActorHealth.monitored(
+                "run coordinator", RunCoordinator.create(assignment, runFiles, feed, parent, node.clock()));
     }
 
     /**

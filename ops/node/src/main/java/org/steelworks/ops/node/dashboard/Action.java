@@ -15,11 +15,21 @@ import org.steelworks.core.job.JobView;
  * @param value the field's initial value
  */
 record Action(String method, String path, String body, String label, String confirmation, String field, long value) {
+    /** The style of a card's safe next step. */
+    static final String MAIN = "main";
+
+    /** The style of a step that is right only after a repair or a decision. */
+    static final String MINOR = "minor";
+
     static Action post(String path, String body, String label, String confirmation) {
         return new Action("POST", path, body, label, confirmation, null, 0);
     }
 
     void render(Html html) {
+        render(html, null);
+    }
+
+    void render(Html html, String style) {
         html.open("span", "class", "action");
         if (field != null) {
             html.open("label").text(field + " ");
@@ -31,6 +41,8 @@ record Action(String method, String path, String body, String label, String conf
                 label,
                 "type",
                 "button",
+                "class",
+                style,
                 "data-method",
                 method,
                 "data-call",

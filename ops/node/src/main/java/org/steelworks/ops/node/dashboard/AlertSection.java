@@ -1,5 +1,7 @@
 package org.steelworks.ops.node.dashboard;
 
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -46,7 +48,8 @@ final class AlertSection {
     void renderForJob(JobView job) {
         linkToJob = false;
         renderCards(snapshot.alerts().stream()
-                .filter(alert -> alert.concernsJob(job.id().value()))
+                .filter(alert -> alert.concernsJob(job.id().value())
+                        || snapshot.affectedBy(alert).contains(job))
                 .map(AlertCard::alone)
                 .toList());
         html.close("section");
@@ -118,6 +121,7 @@ final class AlertSection {
         if (!alert.detail().isEmpty() && !card.isGroup()) {
             html.open("div", "class", "why").raw(words.reason(alert.detail())).close("div");
         }
+        renderAffected(snapshot.affectedBy(alert));
         html.open("p", "class", "do");
         html.element("strong", words.translate("attention.do") + " ");
         html.text(advice(card)).close("p");
@@ -136,9 +140,18 @@ final class AlertSection {
         }
         html.open("span", "class", "since")
                 .text(words.translate("attention.since") + " ")
-                .raw(words.age(alert.sinceMs()))
+                .raw(words.age(snapshot.beganMs(alert)))
                 .close("span");
         html.close("p").close("div");
+    }
+
+    private void renderAffected(List<JobView> jobs) {
+        if (!jobs.isEmpty()) {
+            html.open("p", "class", "affected").element("strong", words.translate("attention.affected") + " ");
+            html.raw(Sections.jobLinks(
+                            words, jobs.stream().map(job -> job.id().value()).toList()))
+                    .close("p");
+        }
     }
 
     private String title(AlertCard card) {
@@ -216,18 +229,27 @@ final class AlertSection {
 
     private void renderResume(JobView job) {
         if (job.state() == JobState.FAILED || Action.canRepair(job)) {
-            Action.resume(job, words).render(html);
+            Action.resume(job, words).render(html, Action.MAIN);
         }
     }
 
     private void renderActions(Alert alert) {
         if (alert.kind() == Alert.Kind.WORKER_GIVEN_UP) {
-            Action.restart(alert.subject(), words).render(html);
+            Action.restart(alert.subject(), words).render(html, Action.MAIN);
         } else if (alert.kind() == Alert.Kind.WORKER_FAULTY || alert.kind() == Alert.Kind.WORKER_EXCLUDED) {
             boolean inService = alert.kind() == Alert.Kind.WORKER_FAULTY && alert.variant() != Alert.Variant.ABSENT;
-            Action.exclude(alert.subject(), inService, words).render(html);
+            if (!inService && alert.variant() != Alert.Variant.ABSENT) {
+                html.element(
+                        "a",
+                        words.translate("attention.device"),
+                        "href",
+                        "/ui/cluster?q=" + URLEncoder.encode(alert.subject().split("/")[0], StandardCharsets.UTF_8),
+                        "class",
+                        "button");
+            }
+            Action.exclude(alert.subject(), inService, words).render(html, inService ? Action.MAIN : Action.MINOR);
         } else if (alert.kind() == Alert.Kind.NODE_LOST) {
-            Action.dismiss(alert.subject(), words).render(html);
+            Action.dismiss(alert.subject(), words).render(html, Action.MINOR);
         }
         snapshot.jobs().stream()
                 .filter(job -> alert.jobs().isEmpty() && job.id().value().equals(alert.subject()))

@@ -3,9 +3,11 @@ package org.steelworks.ops.node.dashboard;
 import java.util.List;
 import java.util.function.Predicate;
 import org.steelworks.core.html.Html;
+import org.steelworks.ops.node.status.Branch;
 import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.node.status.SupervisionTree;
 
-/** The dashboard page that lists the cluster's members, GPUs, workers and actors with their health. */
+/** The dashboard page that lists the cluster's supervision tree, control plane, members, GPUs and workers. */
 record ClusterPage(Html html, Words words) {
 
     static String render(Language language, ClusterSnapshot snapshot, PageRequest request) {
@@ -13,26 +15,35 @@ record ClusterPage(Html html, Words words) {
         return new PageLayout(language, "/ui/cluster").live(words.translate("cluster.title"), html -> {
             html.element("h1", words.translate("cluster.title"));
             new AlertSection(html, words, snapshot).renderAll();
-            new ClusterPage(html, words).renderTableOfContents(snapshot);
+            List<Branch> machines = SupervisionTree.of(snapshot);
+            new ClusterPage(html, words).renderTableOfContents(snapshot, machines);
             Sections sections = new Sections(html, words);
             sections.filter(request);
+            new TreeSection(html, words, snapshot, request).render(machines);
+            new ControlSection(html, words).render(snapshot.control());
             new MembersSection(html, words, sections).render(snapshot, request);
             new GpuSection(html, words, sections).render(GpuSection.rows(snapshot), request);
             sections.workers(snapshot.workers(), request);
-            sections.actors(snapshot.actors(), request);
         });
     }
 
     /** Renders a link to each table, with the number of its rows that need attention. */
-    private void renderTableOfContents(ClusterSnapshot snapshot) {
+    private void renderTableOfContents(ClusterSnapshot snapshot, List<Branch> machines) {
         html.open("nav", "class", "pages contents", "aria-label", words.translate("cluster.title"));
+        renderLink(
+                "actors",
+                machines.stream()
+                        .flatMap(Branch::all)
+                        .filter(branch -> !branch.isMachine())
+                        .toList(),
+                actor -> actor.health().condition().isProblem());
+        html.element("a", words.translate("control.title"), "href", "#control");
         renderLink("members", MembersSection.withMissing(snapshot), NeedsAttention::member);
         List<GpuSection.Row> gpus = GpuSection.rows(snapshot);
         if (!gpus.isEmpty()) {
             renderLink("gpus", gpus, GpuSection.Row::needsAttention);
         }
         renderLink("workers", snapshot.workers(), NeedsAttention::worker);
-        renderLink("actors", snapshot.actors(), NeedsAttention::actor);
         html.close("nav");
     }
 

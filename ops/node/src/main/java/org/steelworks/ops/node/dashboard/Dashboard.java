@@ -12,6 +12,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.http.javadsl.model.ContentType;
@@ -46,8 +48,6 @@ import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.run.curves.LineChart;
 import org.steelworks.ops.run.files.Completions;
 import org.steelworks.ops.run.replay.VerifiedPart;
-import org.steelworks.ops.run.scores.ScoreCurve;
-import org.steelworks.ops.run.scores.ScoresFile;
 
 /**
  * The dashboard's routes. Pages are rendered on the server from the same state as the API, and load no external
@@ -62,6 +62,16 @@ public final class Dashboard {
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:;"
                     + " connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
+    private static final ContentType CSS = MediaTypes.TEXT_CSS.toContentType(HttpCharsets.UTF_8);
+    private static final ContentType SCRIPT = MediaTypes.applicationWithFixedCharset(
+                    "javascript", HttpCharsets.UTF_8, "js")
+            .toContentType();
+
+    private static final long RECIPE_TIMEOUT_S = 2;
+
+    /** The page that signing in may lead to. Its query keeps a shared view. */
+    private static final Pattern NEXT_PAGE = Pattern.compile("/(ui/[a-z0-9/-]{1,100})?(\\?[\\w=&%.,+$/-]{1,2000})?");
+
     private final ClusterStateSource state;
     private final RunCurves curves;
     private final HistoryRoutes history;
@@ -71,6 +81,7 @@ public final class Dashboard {
     private final Executor blockingExecutor;
     private final ComparisonCache comparisons = new ComparisonCache();
     private final OperatorTables operators = new OperatorTables();
+    private final RunEvents runEvents = new RunEvents();
 
     /**
      * Creates a node's dashboard.
@@ -104,16 +115,23 @@ public final class Dashboard {
                         .thenApply(samples -> page(call, 200, SamplesPage.render(Language.of(call), samples)))),
                 Endpoint.get("/ui/login", null, call -> completed(loginPage(call, 200, "/", false))),
                 Endpoint.post("/ui/login", null, call -> completed(signIn(call))),
-                asset("steel.css", MediaTypes.TEXT_CSS.toContentType(HttpCharsets.UTF_8)),
-                asset(
-                        "steel.js",
-                        MediaTypes.applicationWithFixedCharset("javascript", HttpCharsets.UTF_8, "js")
-                                .toContentType()),
-                asset("icon.svg", MediaTypes.IMAGE_SVG_XML.toContentType()));
+                asset("steel.css", "steel.css", CSS),
+                asset("steel.js", "steel.js", SCRIPT),
+                asset("charts.js", "charts.js", SCRIPT),
+                asset("uplot.css", uplot("uPlot.min.css"), CSS),
+                asset("uplot.js", uplot("uPlot.iife.min.js"), SCRIPT),
+                asset("icon.svg", "icon.svg", MediaTypes.IMAGE_SVG_XML.toContentType()));
     }
 
-    private static Endpoint asset(String name, ContentType type) {
-        byte[] bytes = Resources.bytes(Dashboard.class, name);
+    /** Returns the resource name of a file of the chart library. */
+    private static String uplot(String file) {
+        String version = Resources.properties(Dashboard.class, "/META-INF/maven/org.webjars.npm/uplot/pom.properties")
+                .getProperty("version");
+        return "/META-INF/resources/webjars/uplot/" + version + "/dist/" + file;
+    }
+
+    private static Endpoint asset(String name, String resource, ContentType type) {
+        byte[] bytes = Resources.bytes(Dashboard.class, resource);
         return Endpoint.get("/ui/" + name, null, call -> completed(Responses.bytes(200, type, bytes)));
     }
 
@@ -133,7 +151,15 @@ public final class Dashboard {
         Map<String, String> query = request.getUri().query().toMap();
         Call call = new Call(request, Map.of(), query, null, requestId, new byte[0]);
         HttpResponse page = problem.status() == 401
-                ? loginPage(call, 401, path, false)
+                ? loginPage(
+                        call,
+                        401,
+                        path
+                                + request.getUri()
+                                        .rawQueryString()
+                                        .map(text -> "?" + text)
+                                        .orElse(""),
+                        false)
                 : page(call, problem.status(), ProblemPage.render(Language.of(call), path, problem, requestId));
         return Optional.of(page);
     }
@@ -146,7 +172,7 @@ public final class Dashboard {
         Map<String, String> form = form(call.body());
         String token = form.getOrDefault("token", "").strip();
         String next = form.getOrDefault("next", "/");
-        String redirectPath = next.matches("/(ui/[a-z0-9/-]{1,100})?") ? next : "/";
+        String redirectPath = NEXT_PAGE.matcher(next).matches() ? next : "/";
         if (tokens.byToken(token).isEmpty()) {
             return loginPage(call, 401, redirectPath, true);
         }
@@ -194,11 +220,25 @@ public final class Dashboard {
                         snapshot -> {
                             JobView job = findJob(snapshot, call);
                             return visibleCompletions(call, job)
-                                    .thenApplyAsync(
-                                            completions -> page(call, 200, runPage(call, snapshot, job, completions)),
+                                    .thenCombineAsync(
+                                            recipe(job),
+                                            (completions, recipe) ->
+                                                    page(call, 200, runPage(call, snapshot, job, completions, recipe)),
                                             blockingExecutor);
                         },
                         blockingExecutor);
+    }
+
+    /** The recipe comes from the scheduler. A page must also load while no scheduler answers. */
+    private CompletionStage<Map<String, String>> recipe(JobView job) {
+        return history.recipeValues(job)
+                .toCompletableFuture()
+                .copy()
+                .orTimeout(RECIPE_TIMEOUT_S, TimeUnit.SECONDS)
+                .exceptionally(failure -> {
+                    LOG.debug("The recipe of job {} is not shown on its page", job.id(), failure);
+                    return Map.of();
+                });
     }
 
     /** Completes with null if the run has completions that the caller may not read. They contain its prompts. */
@@ -209,9 +249,10 @@ public final class Dashboard {
                 : history.mayReadCompletions(call, job).thenApply(allowed -> allowed ? completions : null);
     }
 
-    private String runPage(Call call, ClusterSnapshot snapshot, JobView job, Completions completions) {
+    private String runPage(
+            Call call, ClusterSnapshot snapshot, JobView job, Completions completions, Map<String, String> recipe) {
         Language language = Language.of(call);
-        List<RunEvent> events = RunEvents.of(job, snapshot);
+        List<RunEvent> events = runEvents.of(job, snapshot);
         PageRequest request = new PageRequest(call.query());
         return switch (RunKind.ofJob(job.kind())) {
             case EVAL -> RunPage.renderEvaluation(language, job, snapshot, events, scores(job), request);
@@ -221,10 +262,10 @@ public final class Dashboard {
                         language,
                         job,
                         snapshot,
-                        curves.points(job),
+                        ChartPanels.Run.of(job, curves),
                         events,
                         job.trains() ? List.of() : operators.of(job.id(), Path.of(job.dir())),
-                        scoreCurves(job),
+                        recipe,
                         request,
                         completions,
                         families.tree(job, snapshot));
@@ -300,11 +341,7 @@ public final class Dashboard {
         }
         try {
             return RunComparisonPage.render(
-                    Language.of(call),
-                    jobs,
-                    jobs.stream().map(curves::points).toList(),
-                    families.compare(jobs),
-                    families.tree(job, snapshot));
+                    Language.of(call), jobs, curves, families.compare(jobs), families.tree(job, snapshot));
         } catch (IOException | RecipeException | FormatException e) {
             throw ErrorCode.HISTORY_REFUSED.exception(e.getMessage(), "Compare jobs that have started");
         }
@@ -318,10 +355,6 @@ public final class Dashboard {
         return read(job, List.of(), VerifyFolder::read);
     }
 
-    private static List<ScoreCurve> scoreCurves(JobView job) {
-        return job.trains() ? read(job, List.of(), dir -> ScoreCurve.of(ScoresFile.inForce(dir))) : List.of();
-    }
-
     private static Completions completions(JobView job, CompletionsSection.Options options) {
         return job.trains()
                 ? read(
@@ -332,7 +365,7 @@ public final class Dashboard {
                 : Completions.NONE;
     }
 
-    private interface Reader<T> {
+    interface Reader<T> {
         T read(Path dir) throws IOException;
     }
 
@@ -340,7 +373,7 @@ public final class Dashboard {
      * Reads from a job's folder. On failure, logs a warning and returns the fallback, so that the rest of the page is
      * still shown.
      */
-    private static <T> T read(JobView job, T fallback, Reader<T> reader) {
+    static <T> T read(JobView job, T fallback, Reader<T> reader) {
         try {
             return reader.read(Path.of(job.dir()));
         } catch (IOException e) {

@@ -11,13 +11,14 @@ import java.util.stream.Stream;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.job.LeadingMetric;
+import org.steelworks.ops.admin.support.Redaction;
 import org.steelworks.ops.node.http.RunCurves;
 import org.steelworks.ops.run.curves.LineChart;
 import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.history.Ranking;
 import org.steelworks.ops.run.history.RecipeColumns;
 
-/** Renders a group of jobs: one chart of its best runs, a sortable table, and the means over seeds. */
+/** Renders a group of jobs: a sortable table, the means over seeds, and the charts of its best runs. */
 record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest request) {
     private static final String SORT = "sort";
 
@@ -47,11 +48,11 @@ record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest r
                 new Ranking(metric, last, RecipeColumns.differing(recipes), Ranking.unrankedOf(jobs)),
                 request);
         String title = page.words.translate("group.heading", jobs.get(0).group());
-        return new PageLayout(language, path(jobs.get(0))).live(title, html -> {
+        return new PageLayout(language, path(jobs.get(0))).withCharts(title, html -> {
             html.element("h1", title);
-            page.chart(html, curves);
             page.table(html);
             page.means(html);
+            page.charts(html, curves);
         });
     }
 
@@ -81,21 +82,15 @@ record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest r
                 .toList();
     }
 
-    private void chart(Html html, RunCurves curves) {
-        String title = words.metric(ranking.metric());
-        List<LineChart.Curve> lines = charted().stream()
-                .map(job -> MetricCharts.curve(
-                        job.name() + (job.isDoubtful() ? " (" + words.translate("trust.doubtful") + ")" : ""),
-                        curves.points(job),
-                        ranking.metric()))
-                .toList();
-        html.open("section", "id", "group-chart", "data-section", "", "class", "panel")
-                .element("h2", title);
-        html.open("figure").raw(new LineChart(title, lines, List.of()).svg()).close("figure");
-        if (lines.size() < jobs.size()) {
-            html.element("p", words.translate("group.best", lines.size()), "class", "note");
+    private void charts(Html html, RunCurves curves) {
+        List<JobView> charted = charted();
+        if (charted.size() < jobs.size()) {
+            html.element("p", words.translate("group.best", charted.size()), "id", "best", "class", "note");
         }
-        html.close("section");
+        new ChartPanels(html, words)
+                .render(charted.stream()
+                        .map(job -> ChartPanels.Run.of(job, curves))
+                        .toList());
     }
 
     private List<Column> columns() {
@@ -130,14 +125,16 @@ record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest r
     private static String jobCell(JobView job, int series) {
         Html cell = new Html();
         if (series >= 0) {
-            cell.element("span", "", "class", "swatch series-" + series, "aria-hidden", "true");
+            cell.raw(ChartPanels.swatch(job, series));
         }
         return cell.element("a", job.id().value(), "href", "/ui/runs/" + job.id())
                 .toString();
     }
 
     private static String code(String value) {
-        return value == null ? "–" : new Html().element("code", value).toString();
+        return value == null
+                ? "–"
+                : new Html().element("code", Redaction.redact(value)).toString();
     }
 
     private void table(Html html) {
@@ -159,7 +156,7 @@ record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest r
                     "a",
                     column.heading().replace("#", "") + (!chosen ? "" : descending ? " ↓" : " ↑"),
                     "href",
-                    "?" + SORT + "=" + (chosen && !descending ? "-" : "") + column.key() + "#group",
+                    request.url(SORT, (chosen && !descending ? "-" : "") + column.key(), "group"),
                     "aria-current",
                     chosen ? "true" : null);
         }

@@ -3,8 +3,10 @@ package org.steelworks.ops.node.dashboard;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 
@@ -68,8 +70,12 @@ final class JobListSection {
         }
     }
 
-    /** @param jobs all jobs, in submission order */
-    static Page<JobView> of(List<JobView> jobs, Options options) {
+    /**
+     * Returns rows of jobs. The jobs of a sweep share one row, at the position of the first of them.
+     *
+     * @param jobs all jobs, in submission order
+     */
+    static Page<List<JobView>> of(List<JobView> jobs, Options options) {
         List<JobView> active = new ArrayList<>();
         List<JobView> queued = new ArrayList<>();
         List<JobView> ended = new ArrayList<>();
@@ -84,6 +90,17 @@ final class JobListSection {
         ended.sort(Comparator.comparingLong(JobView::changedMs).reversed());
         active.addAll(queued);
         active.addAll(ended);
-        return Page.of(active, options.page(), Page.ROWS);
+        List<List<JobView>> rows = new ArrayList<>();
+        Map<String, List<JobView>> sweeps = new HashMap<>();
+        for (JobView job : active) {
+            List<JobView> row = job.group() == null
+                    ? new ArrayList<>()
+                    : sweeps.computeIfAbsent(job.group(), group -> new ArrayList<>());
+            if (row.isEmpty()) {
+                rows.add(row);
+            }
+            row.add(job);
+        }
+        return Page.of(rows, options.page(), Page.ROWS);
     }
 }

@@ -59,15 +59,21 @@ record MembersSection(Html html, Words words, Sections sections) {
                         words.translate("col.disk"),
                         words.translate("col.devices"),
                         words.translate("col.read"),
-                        words.translate("col.build"),
-                        words.translate("col.roles"),
-                        words.translate("col.address")),
+                        words.translate("col.build")),
                 sections.emptyText(request, "members.none"));
         for (ClusterView.Member member : page.rows()) {
             NodeFigures node = statsByNode.get(member.node());
             table.row(
                     member.address(),
-                    Sections.text(member.node()),
+                    new Html()
+                            .text(member.node())
+                            .element("div", String.join(", ", member.roles()), "class", "sub")
+                            .element(
+                                    "div",
+                                    member.address().substring(member.address().indexOf('@') + 1),
+                                    "class",
+                                    "sub")
+                            .toString(),
                     words.memberBadge(member.status(), member.reachable())
                             + (ephemeral.contains(member.node()) ? " " + words.ephemeralBadge() : "")
                             + (nodesWithDifferentBuild.contains(member.node()) ? " " + words.buildMismatchBadge() : ""),
@@ -88,13 +94,7 @@ record MembersSection(Html html, Words words, Sections sections) {
                     node == null ? "–" : disks(node),
                     node == null ? "–" : devices(node),
                     node == null ? "–" : words.age(node.atMs()),
-                    node == null ? "–" : Words.build(node),
-                    Sections.text(String.join(", ", member.roles())),
-                    new Html()
-                            .element(
-                                    "code",
-                                    member.address().substring(member.address().indexOf('@') + 1))
-                            .toString());
+                    node == null ? "–" : Words.build(node));
         }
         table.end();
         sections.renderPagination(page, "members", "members", request);

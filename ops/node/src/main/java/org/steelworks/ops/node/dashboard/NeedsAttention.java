@@ -2,14 +2,10 @@ package org.steelworks.ops.node.dashboard;
 
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.ops.node.status.WorkerView;
-import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.GpuHealth;
 
-/** Selects the members, GPUs, workers and actors that need attention, so that long tables can list them first. */
+/** Selects the members, GPUs and workers that need attention, so that long tables can list them first. */
 final class NeedsAttention {
-    /** A mailbox this long is more than a burst, and means that the actor is not keeping up. */
-    private static final int LONG_MAILBOX = 100;
-
     private NeedsAttention() {}
 
     static boolean member(ClusterView.Member member) {
@@ -29,15 +25,8 @@ final class NeedsAttention {
 
     static boolean worker(WorkerView worker) {
         return worker.state() == WorkerView.State.LOST
+                || worker.state() == WorkerView.State.RESTARTING
                 || worker.state() == WorkerView.State.STOPPED
                 || worker.exclusion() != null;
-    }
-
-    static boolean actor(ActorView actor) {
-        return switch (actor.state()) {
-            case RUNNING -> actor.mailbox() >= LONG_MAILBOX;
-            case STOPPED -> false;
-            case BUSY, RESTARTING, FAILED -> true;
-        };
     }
 }

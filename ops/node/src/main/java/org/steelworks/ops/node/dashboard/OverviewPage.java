@@ -10,7 +10,7 @@ import org.steelworks.ops.node.status.WorkerView;
 /** The home page: alerts, jobs, workers and recent events. */
 final class OverviewPage {
     private static final int MAX_WORKERS = 10;
-    private static final int MAX_EVENTS = 12;
+    private static final int MAX_EVENTS = 8;
 
     private OverviewPage() {}
 
@@ -22,9 +22,9 @@ final class OverviewPage {
             Sections sections = new Sections(html, words);
             tiles(html, sections, words, snapshot);
             sections.filter(JobListSection.Options.of(request));
-            sections.jobs(snapshot, request);
+            new JobTable(html, words, snapshot).jobs(request);
             sections.workerSummary(snapshot.workers(), MAX_WORKERS);
-            sections.events(snapshot.events(), MAX_EVENTS, true, request);
+            new EventsSection(html, words, request).render(snapshot.events(), MAX_EVENTS, true);
         });
     }
 
@@ -67,6 +67,10 @@ final class OverviewPage {
                 words.translate("tile.recovery"),
                 lastRecovery,
                 words.translate("tile.recovery.under", recoveries.size()));
+        sections.tile(
+                words.translate("control.leader"),
+                snapshot.control().leader().isEmpty() ? "–" : snapshot.control().leader(),
+                words.translate("tile.database", ControlSection.databaseState(words, snapshot.control())));
         html.close("dl").close("section");
     }
 

@@ -18,15 +18,20 @@ final class PageLayout {
 
     /** Renders a page that refreshes automatically. */
     String live(String title, Consumer<Html> content) {
-        return page(title, true, content);
+        return page(title, true, false, content);
+    }
+
+    /** Renders a live page that also loads the scripts of {@link ChartPanels}. */
+    String withCharts(String title, Consumer<Html> content) {
+        return page(title, true, true, content);
     }
 
     /** Renders a static page without navigation. */
     String renderStatic(String title, Consumer<Html> content) {
-        return page(title, false, content);
+        return page(title, false, false, content);
     }
 
-    private String page(String title, boolean live, Consumer<Html> content) {
+    private String page(String title, boolean live, boolean charts, Consumer<Html> content) {
         Html html = new Html().raw("<!doctype html>");
         html.open("html", "lang", language.tag()).open("head");
         html.open("meta", "charset", "utf-8");
@@ -35,6 +40,11 @@ final class PageLayout {
         html.open("link", "rel", "icon", "href", "/ui/icon.svg", "type", "image/svg+xml");
         html.open("link", "rel", "stylesheet", "href", "/ui/steel.css");
         html.element("script", "", "src", "/ui/steel.js", "defer", "");
+        if (charts) {
+            html.open("link", "rel", "stylesheet", "href", "/ui/uplot.css");
+            html.element("script", "", "src", "/ui/uplot.js", "defer", "");
+            html.element("script", "", "src", "/ui/charts.js", "defer", "");
+        }
         html.close("head");
         html.open(
                 "body",

@@ -6,20 +6,45 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The query parameters of a page: a search text, and the page number of each long table. Invalid values are ignored.
+ * The query parameters of a page: a search text, the opened rows, and the page number of each long table. Invalid
+ * values are ignored.
  */
 record PageRequest(Map<String, String> query) {
     static final PageRequest EMPTY = new PageRequest(Map.of());
 
+    private static final String OPEN = "open";
+
     /** The search text, or empty to show all rows. */
     String text() {
         return query.getOrDefault("q", "").strip();
+    }
+
+    /** Whether a field, which may be null, contains the search text. */
+    boolean matches(String field) {
+        return contains(field, text());
+    }
+
+    static boolean contains(String field, String text) {
+        return field != null && field.toLowerCase(Locale.ROOT).contains(text.toLowerCase(Locale.ROOT));
+    }
+
+    /** Whether the reader has opened a row that is folded by default. */
+    boolean isOpen(String row) {
+        return openRows().contains(row);
+    }
+
+    private Set<String> openRows() {
+        Set<String> rows = new TreeSet<>(List.of(query.getOrDefault(OPEN, "").split(",")));
+        rows.remove("");
+        return rows;
     }
 
     /** The requested page number of a table, starting at 1. */
@@ -36,12 +61,8 @@ record PageRequest(Map<String, String> query) {
      */
     <T> Page<T> filterAndPage(
             String table, List<T> rows, Function<T, Stream<String>> searchFields, Predicate<T> prioritized) {
-        String searchText = text().toLowerCase(Locale.ROOT);
         List<T> matching = rows.stream()
-                .filter(row -> searchFields
-                        .apply(row)
-                        .anyMatch(field ->
-                                field != null && field.toLowerCase(Locale.ROOT).contains(searchText)))
+                .filter(row -> searchFields.apply(row).anyMatch(this::matches))
                 .toList();
         return Page.of(
                 matching.size() <= Page.ROWS
@@ -58,15 +79,30 @@ record PageRequest(Map<String, String> query) {
      * language.
      */
     String pageUrl(String table, int page, String section) {
+        return url(table, Integer.toString(page), section);
+    }
+
+    /** Returns the link that opens a folded row, or folds an open one. */
+    String toggleUrl(String row, String section) {
+        Set<String> rows = openRows();
+        if (!rows.remove(row)) {
+            rows.add(row);
+        }
+        return url(OPEN, String.join(",", rows), section);
+    }
+
+    /** Returns the link to this page with one parameter changed. An empty value removes it. */
+    String url(String parameter, String newValue, String section) {
         Map<String, String> parameters = new TreeMap<>(query);
         parameters.remove("lang");
-        parameters.put(table, Integer.toString(page));
+        parameters.put(parameter, newValue);
+        parameters.values().removeIf(String::isEmpty);
         StringBuilder pageUrl = new StringBuilder();
         parameters.forEach((name, value) -> pageUrl.append(pageUrl.isEmpty() ? '?' : '&')
                 .append(urlEncode(name))
                 .append('=')
                 .append(urlEncode(value)));
-        return pageUrl + "#" + section;
+        return (pageUrl.isEmpty() ? "?" : pageUrl) + "#" + section;
     }
 
     private static String urlEncode(String text) {

@@ -4,72 +4,95 @@ import static org.steelworks.core.json.Mappers.JSON;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.steelworks.core.io.LruMap;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.node.status.EventTone;
 import org.steelworks.ops.node.status.RunEvent;
+import org.steelworks.ops.run.curves.MetricsTail;
 import org.steelworks.ops.run.files.ReasonJson;
 
 /**
- * Collects a run's events: recent ones from the status board, and older ones from the tail of its {@code events.jsonl}.
+ * Collects a run's events: recent ones from the status board, and older ones from its {@code events.jsonl}. Each file is
+ * read once, and then followed. Thread-safe.
  */
 final class RunEvents {
-    private static final int TAIL_BYTES = 64 << 10;
+    private static final int MAX_RUNS = 32;
 
-    private RunEvents() {}
+    /** The limit for notable events, and again for routine ones. */
+    private static final int MAX_EVENTS = 200;
+
+    private static final Pattern TYPE = Pattern.compile("\"type\": ?\"(\\w+)\"");
+
+    private final Map<String, Followed> files = Collections.synchronizedMap(new LruMap<>(MAX_RUNS));
+
+    /** The newest lines of one file. They are parsed only if they are still among the newest when a page needs them. */
+    private static final class Followed {
+        private final MetricsTail tail;
+        private final Deque<String> notable = new ArrayDeque<>();
+        private final Deque<String> routine = new ArrayDeque<>();
+
+        Followed(Path file) {
+            tail = new MetricsTail(file);
+        }
+
+        synchronized List<String> lines() throws IOException {
+            tail.readLines(() -> Stream.of(notable, routine).forEach(Deque::clear), line -> {
+                Matcher type = TYPE.matcher(line);
+                Deque<String> lines = type.find() && EventTone.isNotable(type.group(1)) ? notable : routine;
+                lines.addFirst(line);
+                if (lines.size() > MAX_EVENTS) {
+                    lines.removeLast();
+                }
+            });
+            return Stream.concat(notable.stream(), routine.stream())
+                    .map(line -> new String(line.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8))
+                    .toList();
+        }
+    }
 
     /** Returns the events, newest first. Blocks on disk I/O. */
-    static List<RunEvent> of(JobView job, ClusterSnapshot snapshot) {
+    List<RunEvent> of(JobView job, ClusterSnapshot snapshot) {
         String id = job.id().value();
         List<RunEvent> events = new ArrayList<>(snapshot.events().stream()
                 .filter(event -> id.equals(event.job()))
                 .toList());
-        long oldest = events.isEmpty()
-                ? Long.MAX_VALUE
-                : events.get(events.size() - 1).timeMs();
-        for (RunEvent earlier : tail(Path.of(job.dir(), "events.jsonl"), id)) {
-            if (earlier.timeMs() < oldest) {
-                events.add(earlier);
+        Map<String, Integer> onBoard = new HashMap<>();
+        events.forEach(event -> onBoard.merge(untimed(event), 1, Integer::sum));
+        for (String line :
+                Dashboard.read(job, List.<String>of(), dir -> followed(dir).lines())) {
+            RunEvent event = parse(line, id);
+            if (event != null && onBoard.merge(untimed(event), -1, Integer::sum) < 0) {
+                events.add(event);
             }
         }
+        events.sort(Comparator.comparingLong(RunEvent::timeMs).reversed());
         return events;
     }
 
-    private static List<RunEvent> tail(Path file, String job) {
-        if (!Files.isRegularFile(file)) {
-            return List.of();
-        }
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-            long start = Math.max(0, channel.size() - TAIL_BYTES);
-            byte[] bytes = Channels.newInputStream(channel.position(start)).readNBytes(TAIL_BYTES);
-            String text = new String(bytes, StandardCharsets.UTF_8);
-            List<RunEvent> events = new ArrayList<>();
-            String[] lines = text.split("\n");
-            // The first line is partial if reading began in mid-file, and the last may still be being written.
-            int completeLines = text.endsWith("\n") ? lines.length : lines.length - 1;
-            for (int i = start > 0 ? 1 : 0; i < completeLines; i++) {
-                RunEvent event = parse(lines[i], job);
-                if (event != null) {
-                    events.add(event);
-                }
-            }
-            Collections.reverse(events);
-            return events;
-        } catch (IOException e) {
-            throw new UncheckedIOException(file + " cannot be read", e);
-        }
+    private Followed followed(Path run) {
+        return files.computeIfAbsent(run.toString(), key -> new Followed(run.resolve("events.jsonl")));
+    }
+
+    /** The board and the file take the time of an event separately. */
+    private static String untimed(RunEvent event) {
+        return event.type() + " " + event.reason().english();
     }
 
     /** Parses a line. Returns null for a blank line, and an event with the raw text for a malformed one. */

@@ -1,33 +1,32 @@
 package org.steelworks.ops.node.dashboard;
 
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.ops.admin.support.Redaction;
 import org.steelworks.ops.node.metrics.OperatorCounts;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.RunFacts;
 import org.steelworks.ops.node.status.WorkerView;
-import org.steelworks.ops.run.curves.LineChart;
 import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.files.Completions;
 import org.steelworks.ops.run.files.Eta;
 import org.steelworks.ops.run.replay.VerifiedPart;
-import org.steelworks.ops.run.scores.ScoreCurve;
 
-/** The page of one job: progress, curves, generations and recoveries, workers and events. */
+/** The page of one job: progress, curves, checkpoints, recipe, generations, workers and events. */
 final class RunPage {
-    private static final int MAX_TIMELINE_EVENTS = 50;
-    private static final int TABLE_ROWS = 40;
+    private static final int MAX_TIMELINE_EVENTS = 14;
+    private static final int EVENT_ROWS = 12;
 
     /** The event types that cause or mark a new generation. */
     private static final Set<String> TIMELINE_TYPES = Set.of(
@@ -52,22 +51,14 @@ final class RunPage {
     private final Words words;
     private final JobView job;
     private final ClusterSnapshot snapshot;
-    private final List<StepMetrics> points;
     private final List<RunEvent> events;
     private final Html html;
     private final Sections sections;
 
-    private RunPage(
-            Words words,
-            JobView job,
-            ClusterSnapshot snapshot,
-            List<StepMetrics> points,
-            List<RunEvent> events,
-            Html html) {
+    private RunPage(Words words, JobView job, ClusterSnapshot snapshot, List<RunEvent> events, Html html) {
         this.words = words;
         this.job = job;
         this.snapshot = snapshot;
-        this.points = points;
         this.events = events;
         this.html = html;
         this.sections = new Sections(html, words);
@@ -78,7 +69,7 @@ final class RunPage {
      *
      * @param events the run's events, newest first
      * @param operators the operator counts of a preprocessing job
-     * @param scores the evaluation scores of the run's checkpoints
+     * @param recipe the values of the job's recipe
      * @param completions the GRPO completions, filtered as {@code request} specifies, or null if the caller may not
      *     read them
      */
@@ -86,34 +77,38 @@ final class RunPage {
             Language language,
             JobView job,
             ClusterSnapshot snapshot,
-            List<StepMetrics> points,
+            ChartPanels.Run curves,
             List<RunEvent> events,
             List<OperatorCounts.Count> operators,
-            List<ScoreCurve> scores,
+            Map<String, String> recipe,
             PageRequest request,
             Completions completions,
             ForkTree forkTree) {
         Words words = new Words(language);
         String path = "/ui/runs/" + job.id();
-        return new PageLayout(language, path).live(job.name(), html -> {
-            RunPage page = new RunPage(words, job, snapshot, points, events, html);
+        return new PageLayout(language, path).withCharts(job.name(), html -> {
+            RunPage page = new RunPage(words, job, snapshot, events, html);
             new AlertSection(html, words, snapshot).renderForJob(job);
             page.renderHeader();
             if (RunKind.ofJob(job.kind()) == RunKind.PIPELINE) {
-                page.sections.stages(snapshot, job);
-                page.sections.events(events, Page.ROWS, false, request);
+                new JobTable(html, words, snapshot).stages(job);
+                page.renderRecipe(recipe);
+                new EventsSection(html, words, request).render(events, EVENT_ROWS, false);
                 return;
             }
             if (!job.trains()) {
                 page.preprocessingTiles();
                 page.operators(operators);
-                page.sections.events(events, Page.ROWS, false, request);
+                page.renderRecipe(recipe);
+                new EventsSection(html, words, request).render(events, EVENT_ROWS, false);
                 return;
             }
-            page.renderTiles();
-            page.renderCharts(scores);
+            page.renderTiles(curves.latest());
+            page.renderCharts(curves);
             new CompletionsSection(html, words)
                     .of(job.id(), CompletionsSection.Options.of(request.query()), completions);
+            new CheckpointsSection(html, words).render(job, recipe, request);
+            page.renderRecipe(recipe);
             new ForksSection(html, words).render(job, forkTree, snapshot);
             new AuditSection(html, words).render(Path.of(job.dir()));
             RunFacts facts = snapshot.runs().get(job.id().value());
@@ -123,7 +118,7 @@ final class RunPage {
                     .filter(worker -> job.id().value().equals(worker.job()))
                     .toList();
             page.sections.workers(workers, request);
-            page.sections.events(events, Page.ROWS, false, request);
+            new EventsSection(html, words, request).render(events, EVENT_ROWS, false);
         });
     }
 
@@ -141,13 +136,13 @@ final class RunPage {
             PageRequest request) {
         Words words = new Words(language);
         return new PageLayout(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
-            RunPage page = new RunPage(words, job, snapshot, List.of(), events, html);
+            RunPage page = new RunPage(words, job, snapshot, events, html);
             new AlertSection(html, words, snapshot).renderForJob(job);
             page.renderHeader();
             page.progressTiles("tile.questions", "tile.units.under");
             page.scores(scores);
             ComparisonPage.renderJobPicker(html, words, job, snapshot, "");
-            page.sections.events(events, Page.ROWS, false, request);
+            new EventsSection(html, words, request).render(events, EVENT_ROWS, false);
         });
     }
 
@@ -165,12 +160,12 @@ final class RunPage {
             PageRequest request) {
         Words words = new Words(language);
         return new PageLayout(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
-            RunPage page = new RunPage(words, job, snapshot, List.of(), events, html);
+            RunPage page = new RunPage(words, job, snapshot, events, html);
             new AlertSection(html, words, snapshot).renderForJob(job);
             page.renderHeader();
             page.progressTiles("tile.step", "tile.step.under");
             page.verdicts(verdicts);
-            page.sections.events(events, Page.ROWS, false, request);
+            new EventsSection(html, words, request).render(events, EVENT_ROWS, false);
         });
     }
 
@@ -339,8 +334,7 @@ final class RunPage {
         return "/api/v1/jobs/" + job.id();
     }
 
-    private void renderTiles() {
-        StepMetrics last = points.isEmpty() ? new StepMetrics(0, Map.of()) : points.get(points.size() - 1);
+    private void renderTiles(StepMetrics last) {
         String leading = MetricNames.leading(last::has);
         double leadingValue = leading.equals(MetricNames.LOSS) && job.loss() != null ? job.loss() : last.value(leading);
         double tokensPerSecond =
@@ -436,72 +430,29 @@ final class RunPage {
         return Words.number(bytes / 1e6, 1) + " MB";
     }
 
-    private void renderCharts(List<ScoreCurve> scores) {
-        new MetricCharts(html, words)
-                .render(MetricNames.ofAll(List.of(points)), this::metricChart, () -> scoreCharts(scores));
+    private void renderCharts(ChartPanels.Run curves) {
+        List<Long> recoveries = events.stream()
+                .filter(event -> event.recoverySeconds() != null && event.step() != null)
+                .map(RunEvent::step)
+                .toList();
+        new ChartPanels(html, words).render(List.of(curves.with("", recoveries)));
     }
 
-    private void scoreCharts(List<ScoreCurve> scores) {
-        for (ScoreCurve score : scores) {
-            chart(
-                    "eval-" + score.task(),
-                    score.toChartCurve(words.translate("chart.score", score.task(), score.metric())),
-                    4,
-                    false);
-        }
-    }
-
-    private void metricChart(String name) {
-        LineChart.Curve curve = MetricCharts.curve(words.metric(name), points, name);
-        boolean whole = name.equals(MetricNames.TOKENS_PER_SECOND)
-                || curve.points().stream().allMatch(point -> point.value() == Math.rint(point.value()));
-        chart(name, curve, whole ? 0 : name.equals(MetricNames.LR) ? 7 : 4, true);
-    }
-
-    /** @param hoverReadout whether the API serves this curve under {@code field}, which enables the readout on hover */
-    private void chart(String field, LineChart.Curve curve, int decimals, boolean hoverReadout) {
-        String title = curve.title();
-        List<LineChart.Point> points = curve.points();
-        String id = "chart-" + field;
-        html.open("section", "id", id, "data-section", "", "class", "panel");
-        html.element("h2", title);
-        if (points.isEmpty()) {
-            html.element("p", words.translate("chart.none"), "class", "nothing").close("section");
+    private void renderRecipe(Map<String, String> recipe) {
+        sections.open("recipe", words.translate("recipe.title"));
+        if (recipe.isEmpty()) {
+            html.element("p", words.translate("recipe.none"), "class", "nothing")
+                    .close("section");
             return;
         }
-        List<LineChart.Mark> marks = new ArrayList<>();
-        for (RunEvent event : events) {
-            if (event.recoverySeconds() != null && event.step() != null) {
-                marks.add(new LineChart.Mark(event.step(), event.type()));
-            }
-        }
-        if (hoverReadout) {
-            html.open("figure", "data-chart", field, "data-job", job.id().value());
-            html.raw(new LineChart(curve, marks).svg());
-            html.element("figcaption", "", "class", "readout", "aria-hidden", "true");
-        } else {
-            html.open("figure").raw(new LineChart(curve, marks).svg());
-        }
-        html.close("figure");
-        if (field.equals(MetricNames.LOSS)) {
-            SamplesPage.form(html, words, job);
-        }
-        html.open("details", "id", id + "-table").element("summary", words.translate("chart.table"));
-        Table table = new Table(
-                html, title, List.of("#" + words.translate("col.step"), "#" + title), words.translate("chart.none"));
-        int stride = Math.max(1, (points.size() + TABLE_ROWS - 1) / TABLE_ROWS);
-        for (int i = points.size() - 1; i >= 0; i -= stride) {
-            LineChart.Point point = points.get(i);
-            table.row(
-                    Long.toString(point.step()),
-                    "#" + Words.count(point.step()),
-                    "#" + Words.number(point.value(), decimals));
-        }
-        table.end();
-        html.close("details").close("section");
+        html.open("details", "id", "recipe-keys").element("summary", words.translate("recipe.keys", recipe.size()));
+        String lines = recipe.entrySet().stream()
+                .map(key -> key.getKey() + ": " + Redaction.redact(key.getValue()))
+                .collect(Collectors.joining("\n"));
+        html.open("pre").raw(Html.escaped(lines)).close("pre").close("details").close("section");
     }
 
-    /** Renders a horizontal timeline of generations and their causes, oldest first. */
+    /** Renders a timeline of generations and their causes, newest first. */
     private void renderTimeline() {
         sections.open("timeline", words.translate("timeline.title"));
         List<RunEvent> timelineEvents = events.stream()
@@ -510,21 +461,9 @@ final class RunPage {
         if (timelineEvents.isEmpty()) {
             html.element("p", words.translate("timeline.none"), "class", "nothing");
         } else {
-            html.open(
-                    "div",
-                    "class",
-                    "scroll",
-                    "tabindex",
-                    "0",
-                    "role",
-                    "region",
-                    "aria-label",
-                    words.translate("timeline.title"));
-            html.open("ol", "class", "timeline");
-            for (int i = Math.min(timelineEvents.size(), MAX_TIMELINE_EVENTS) - 1; i >= 0; i--) {
-                timelineEntry(timelineEvents.get(i));
-            }
-            html.close("ol").close("div");
+            html.open("ol", "class", "panel timeline");
+            timelineEvents.stream().limit(MAX_TIMELINE_EVENTS).forEach(this::timelineEntry);
+            html.close("ol");
         }
         html.close("section");
     }

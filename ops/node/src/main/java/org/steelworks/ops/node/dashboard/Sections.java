@@ -1,24 +1,22 @@
 package org.steelworks.ops.node.dashboard;
 
-import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
-import org.steelworks.core.job.LeadingMetric;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.node.status.ClusterSnapshot;
-import org.steelworks.ops.node.status.RunEvent;
+import org.steelworks.ops.node.status.DeviceAlerts;
 import org.steelworks.ops.node.status.RunFacts;
 import org.steelworks.ops.node.status.WorkerView;
-import org.steelworks.ops.platform.health.ActorView;
-import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.files.Eta;
 
 /** The sections that several pages show. Each has an id and is replaced as a whole when it changes. */
 record Sections(Html html, Words words) {
+    private static final int MAX_JOB_LINKS = 3;
 
     void open(String id, String title) {
         html.open("section", "id", id, "data-section", "").element("h2", title);
@@ -88,7 +86,7 @@ record Sections(Html html, Words words) {
         for (WorkerView worker : workers) {
             Reason failure = worker.exclusion() == null
                     ? worker.lastFailure()
-                    : worker.exclusion().reason();
+                    : DeviceAlerts.withoutDoubt(worker.exclusion().reason());
             table.row(
                     worker.id(),
                     text(worker.id()),
@@ -112,124 +110,6 @@ record Sections(Html html, Words words) {
                                             "/ui/workers/" + worker.id() + "/logs"));
         }
         table.end();
-    }
-
-    /** Renders one page of actors, with pagination links. */
-    void actors(List<ActorView> all, PageRequest request) {
-        Page<ActorView> page = request.filterAndPage(
-                "actors",
-                all,
-                actor -> Stream.of(actor.role(), actor.node() + actor.path(), actor.lastFailure()),
-                NeedsAttention::actor);
-        open("actors", words.translate("actors.title"));
-        Table table = new Table(
-                html,
-                words.translate("actors.caption"),
-                List.of(
-                        words.translate("col.role"),
-                        words.translate("col.state"),
-                        words.translate("col.node"),
-                        "#" + words.translate("col.mailbox"),
-                        "#" + words.translate("col.restarts"),
-                        words.translate("col.progress"),
-                        "!" + words.translate("col.failure"),
-                        words.translate("col.path")),
-                emptyText(request, "actors.none"));
-        for (ActorView actor : page.rows()) {
-            table.row(
-                    actor.node() + actor.path(),
-                    words.name("role", actor.role()),
-                    words.badge(actor.state()),
-                    text(actor.node()),
-                    "#" + Words.count(actor.mailbox()),
-                    "#" + actor.restarts(),
-                    words.age(actor.progressMs()),
-                    actor.lastFailure() == null ? "–" : words.reason(Reason.plain(actor.lastFailure())),
-                    code(actor.path()));
-        }
-        table.end();
-        renderPagination(page, "actors", "actors", request);
-        close();
-    }
-
-    /** Renders one page of the jobs that match the filter, with pagination links. */
-    void jobs(ClusterSnapshot snapshot, PageRequest request) {
-        Page<JobView> page = JobListSection.of(snapshot.jobs(), JobListSection.Options.of(request));
-        open("jobs", words.translate("jobs.title"));
-        table(snapshot, page.rows(), words.translate(snapshot.jobs().isEmpty() ? "jobs.none" : "jobs.none_such"));
-        renderPagination(page, JobListSection.PAGE, "jobs", request);
-        close();
-    }
-
-    /** Renders the jobs that a pipeline has created for its stages so far. */
-    void stages(ClusterSnapshot snapshot, JobView pipeline) {
-        Path dir = Path.of(pipeline.dir());
-        open("stages", words.translate("stages.title"));
-        table(
-                snapshot,
-                snapshot.jobs().stream()
-                        .filter(job -> dir.equals(Path.of(job.dir()).getParent()))
-                        .toList(),
-                words.translate("stages.none"));
-        close();
-    }
-
-    private void table(ClusterSnapshot snapshot, List<JobView> jobs, String emptyText) {
-        Table jobTable = new Table(
-                html,
-                words.translate("jobs.caption"),
-                List.of(
-                        words.translate("col.job"),
-                        words.translate("col.state"),
-                        "!" + words.translate("col.reason"),
-                        words.translate("col.done"),
-                        "#" + words.translate("col.left"),
-                        "#" + words.translate("col.metric"),
-                        "#" + words.translate("col.rate"),
-                        "#" + words.translate("col.workers"),
-                        "#" + words.translate("col.priority"),
-                        words.translate("col.changed")),
-                emptyText);
-        for (JobView job : jobs) {
-            String name = job.name().equals(job.id().value())
-                    ? ""
-                    : new Html().element("div", job.name(), "class", "sub").toString();
-            jobTable.row(
-                    job.id().value(),
-                    jobLink(job.id().value()) + name + ownerAndGroup(job),
-                    words.badge(job, snapshot),
-                    words.cause(job)
-                            + (Action.canRepair(job)
-                                    ? "<div>" + Action.resume(job, words).toHtml() + "</div>"
-                                    : ""),
-                    progressBar(job),
-                    "#" + timeLeft(snapshot, job),
-                    "#" + leadingMetric(job),
-                    "#" + Words.number(snapshot.isStalled(job) ? null : job.tokensPerSecond(), 0),
-                    "#" + job.workers(),
-                    "#" + job.priority(),
-                    words.age(job.changedMs()));
-        }
-        jobTable.end();
-    }
-
-    private String ownerAndGroup(JobView job) {
-        Html line = new Html()
-                .open("div", "class", "sub")
-                .text(job.owner() == null ? "" : job.owner().name());
-        if (job.group() != null) {
-            line.text(" · ").element("a", words.translate("group.link"), "href", GroupPage.path(job));
-        }
-        return line.close("div").toString();
-    }
-
-    private String leadingMetric(JobView job) {
-        if (job.loss() == null) {
-            return "–";
-        }
-        LeadingMetric metric =
-                Objects.requireNonNullElse(job.leading(), new LeadingMetric(MetricNames.LOSS, job.loss()));
-        return Words.number(metric.value(), 4) + new Html().element("div", words.metric(metric.name()), "class", "sub");
     }
 
     /** Formats a job's remaining time at the current rate, or a dash if it is unknown. */
@@ -312,69 +192,6 @@ record Sections(Html html, Words words) {
         html.element("button", words.translate("filter.go"), "type", "submit").close("form");
     }
 
-    /** Renders one page of {@code rows} events, newest first, with pagination links. */
-    void events(List<RunEvent> events, int rows, boolean withJob, PageRequest request) {
-        Page<RunEvent> page = Page.of(events, request.page("events"), rows);
-        open("events", words.translate("events.title"));
-        List<String> headings = new ArrayList<>(List.of(
-                words.translate("col.time"),
-                words.translate("col.event"),
-                words.translate("col.worker"),
-                "#" + words.translate("col.generation"),
-                "#" + words.translate("col.step"),
-                "!" + words.translate("col.reason")));
-        if (withJob) {
-            headings.add(1, words.translate("col.job"));
-        }
-        Table table = new Table(html, words.translate("events.caption"), headings, words.translate("events.none"));
-        for (RunEvent event : page.rows()) {
-            List<String> cells = new ArrayList<>(List.of(
-                    words.age(event.timeMs()),
-                    words.eventBadge(event.type()),
-                    event.worker() == null ? "–" : text(event.worker()),
-                    "#" + (event.generation() == null ? "–" : event.generation().toString()),
-                    "#" + (event.step() == null ? "–" : Words.count(event.step())),
-                    reason(event)));
-            if (withJob) {
-                cells.add(1, event.job() == null ? "–" : jobLink(event.job()));
-            }
-            table.row(event.timeMs() + event.type(), cells.toArray(new String[0]));
-        }
-        table.end();
-        renderPagination(page, "events", "events", request);
-        close();
-    }
-
-    private String reason(RunEvent event) {
-        String reason = words.reason(event.reason());
-        return event.recoverySeconds() == null
-                ? reason
-                : text(words.translate("events.recovered", Words.number(event.recoverySeconds(), 2)))
-                        + (reason.isEmpty() ? "" : " · " + reason);
-    }
-
-    /** Returns a job's progress bar with its step counts. */
-    String progressBar(JobView job) {
-        if (job.steps() == 0) {
-            return "–";
-        }
-        String label = Words.count(job.step()) + " / " + Words.count(job.steps());
-        return new Html()
-                .open("span", "class", "done")
-                .element(
-                        "progress",
-                        label,
-                        "max",
-                        Long.toString(job.steps()),
-                        "value",
-                        Long.toString(Math.min(job.step(), job.steps())),
-                        "aria-label",
-                        label)
-                .element("span", label)
-                .close("span")
-                .toString();
-    }
-
     void tile(String label, String value, String caption) {
         html.open("div", "class", "tile")
                 .element("dt", label)
@@ -389,11 +206,40 @@ record Sections(Html html, Words words) {
         return new Html().text(text).toString();
     }
 
-    private static String code(String text) {
-        return new Html().element("code", text).toString();
+    /**
+     * Returns the link that opens or folds a row.
+     *
+     * @param label HTML
+     */
+    static String toggle(PageRequest request, String row, String section, String label) {
+        String open = Boolean.toString(request.isOpen(row));
+        return new Html()
+                .open(
+                        "a",
+                        "href",
+                        request.toggleUrl(row, section),
+                        "class",
+                        "toggle",
+                        "aria-expanded",
+                        open,
+                        "data-view",
+                        "")
+                .raw(label)
+                .close("a")
+                .toString();
+    }
+
+    /** Links to the first few of some jobs, and counts the others. */
+    static String jobLinks(Words words, Collection<String> ids) {
+        String links = ids.stream().limit(MAX_JOB_LINKS).map(Sections::jobLink).collect(Collectors.joining(", "));
+        return ids.size() <= MAX_JOB_LINKS
+                ? links
+                : links + ", " + text(words.translate("attention.more", ids.size() - MAX_JOB_LINKS));
     }
 
     static String jobLink(String id) {
-        return new Html().element("a", id, "href", "/ui/runs/" + id).toString();
+        return new Html()
+                .element("a", id, "href", "/ui/runs/" + id, "class", "id")
+                .toString();
     }
 }

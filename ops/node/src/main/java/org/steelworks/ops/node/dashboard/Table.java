@@ -78,10 +78,15 @@ final class Table {
         html.close("tr");
     }
 
+    /** Adds a row with one cell over all columns. */
+    void note(String cell) {
+        html.open("tr").open("td", "colspan", Integer.toString(headings.size()), "class", "nothing");
+        html.raw(cell).close("td").close("tr");
+    }
+
     void end() {
         if (rows == 0) {
-            html.open("tr").element("td", emptyText, "colspan", Integer.toString(headings.size()), "class", "nothing");
-            html.close("tr");
+            note(new Html().text(emptyText).toString());
         }
         html.close("tbody").close("table").close("div");
     }

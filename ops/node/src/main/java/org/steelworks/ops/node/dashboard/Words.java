@@ -5,6 +5,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
@@ -12,8 +13,9 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.node.status.AlertMessages;
 import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.node.status.Condition;
+import org.steelworks.ops.node.status.EventTone;
 import org.steelworks.ops.node.status.WorkerView;
-import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
 
 /** Formats the localized fragments that pages share: state badges, reasons, timestamps and numbers. */
@@ -77,7 +79,7 @@ record Words(Language language) {
      */
     String name(String kind, String name) {
         String key = kind + "." + name.replace(' ', '_');
-        return language.keys().contains(key) ? Sections.text(translate(key)) : markAsEnglish(name);
+        return language.has(key) ? Sections.text(translate(key)) : markAsEnglish(name);
     }
 
     private String markAsEnglish(String text) {
@@ -128,6 +130,7 @@ record Words(Language language) {
             case STARTING -> badge("busy", "◔", "worker.starting");
             case CATCHING_UP -> badge("busy", "⇡", "worker.catching_up");
             case LOST -> badge("bad", "✕", "worker.lost");
+            case RESTARTING -> badge("busy", "↻", "worker.restarting");
             case STOPPED -> badge("bad", "■", "worker.stopped");
             case DRAINED -> badge("calm", "⇣", "worker.drained");
             case EXCLUDED -> badge("bad", "⊘", "worker.excluded");
@@ -148,13 +151,26 @@ record Words(Language language) {
         };
     }
 
-    String badge(ActorView.State state) {
-        return switch (state) {
-            case RUNNING -> badge("good", "●", "actor.running");
-            case BUSY -> badge("busy", "◔", "actor.busy");
-            case RESTARTING -> badge("bad", "↻", "actor.restarting");
-            case STOPPED -> badge("calm", "■", "actor.stopped");
-            case FAILED -> badge("bad", "✕", "actor.failed");
+    String badge(Condition condition) {
+        String icon =
+                switch (condition) {
+                    case IDLE -> "○";
+                    case WORKING -> "●";
+                    case STARTING, BUSY, BEHIND -> "◔";
+                    case EXCLUDED -> "⊘";
+                    case RESTARTING -> "↻";
+                    case STUCK -> "■";
+                    case FAILED, UNREACHABLE -> "✕";
+                };
+        return badge(tone(condition), icon, "condition." + condition.key());
+    }
+
+    static String tone(Condition condition) {
+        return switch (condition) {
+            case IDLE -> "idle";
+            case WORKING -> "good";
+            case STARTING, BUSY, BEHIND -> "busy";
+            case EXCLUDED, RESTARTING, STUCK, FAILED, UNREACHABLE -> "bad";
         };
     }
 
@@ -204,60 +220,7 @@ record Words(Language language) {
 
     /** Returns the badge for an event type. A type without a translation is shown verbatim. */
     String eventBadge(String type) {
-        String tone =
-                switch (type) {
-                    case "lost",
-                            "rollback",
-                            "node_lost",
-                            "evaluator_lost",
-                            "verifier_lost",
-                            "scorer_lost",
-                            "step_differs",
-                            "unit_failed",
-                            "expelled",
-                            "faulty",
-                            "disputed",
-                            "skipped",
-                            "failed",
-                            "checkpoint_failed",
-                            "mirror_failed",
-                            "non_finite",
-                            "repeating",
-                            "differs" -> "bad";
-                    case "overdue",
-                            "unverified",
-                            "warning",
-                            "slow",
-                            "link_slow",
-                            "data_slow",
-                            "network",
-                            "waiting",
-                            "chapter",
-                            "node_refused",
-                            "evaluator_refused",
-                            "passed_over",
-                            "unit_moved",
-                            "text_dropped",
-                            "stopping",
-                            "stopped" -> "busy";
-                    case "recovered",
-                            "audited",
-                            "repaired",
-                            "mirrored",
-                            "mirror_recovered",
-                            "restored",
-                            "checkpoint",
-                            "joined",
-                            "node_joined",
-                            "evaluator_joined",
-                            "scored",
-                            "stage_ended",
-                            "ready",
-                            "data_added",
-                            "data_mixed",
-                            "ended" -> "good";
-                    default -> "calm";
-                };
+        String tone = EventTone.of(type).key();
         String icon =
                 switch (tone) {
                     case "bad" -> "✕";
@@ -265,8 +228,19 @@ record Words(Language language) {
                     case "good" -> "✓";
                     default -> "●";
                 };
-        String key = "event." + type;
-        return badgeOf(tone, icon, language.keys().contains(key) ? translate(key) : type);
+        return badgeOf(tone, icon, eventName(type));
+    }
+
+    String eventName(String type) {
+        return language.has("event." + type) ? translate("event." + type) : type;
+    }
+
+    String badge(Trust.State state) {
+        return switch (state) {
+            case AUDITED -> badge("good", "✓", "trust.audited");
+            case UNCHECKED -> badge("calm", "○", "trust.unchecked");
+            case DOUBTFUL -> badge("bad", "⚠", "trust.doubtful");
+        };
     }
 
     private String badge(String tone, String icon, String key) {

@@ -55,7 +55,7 @@ public final class DownloadRoute {
     private final AtomicInteger activeStreams = new AtomicInteger();
 
     /** @param checksums whether each block is followed by its checksum */
-    private record Query(String name, DType dtype, String version, long offset, boolean checksums) {
+    private record Query(String name, DType dtype, String version, Long step, long offset, boolean checksums) {
         static Query of(Call call) {
             String name = call.query().getOrDefault("name", call.job().value());
             String version = call.query().get("version");
@@ -72,7 +72,14 @@ public final class DownloadRoute {
                     .orElseThrow(() ->
                             JsonBody.malformed("the query parameter dtype is invalid", "Give float32 or bfloat16"));
             return new Query(
-                    name, dtype, version, offset, "true".equals(call.query().get("checksums")));
+                    name,
+                    dtype,
+                    version,
+                    call.query().containsKey("step")
+                            ? (Long) call.longQueryParameter("step", 0, 0, Long.MAX_VALUE)
+                            : null,
+                    offset,
+                    "true".equals(call.query().get("checksums")));
         }
     }
 
@@ -103,13 +110,18 @@ public final class DownloadRoute {
     }
 
     private CompletionStage<Answer> open(JobView job, Query query) {
+        if (query.step() != null && !job.trains()) {
+            throw JsonBody.malformed(
+                    "job " + job.id() + " is of kind " + job.kind() + " and has no checkpoints", "Give no step");
+        }
         if (activeStreams.get() >= MAX_STREAMS) {
             return CompletableFuture.completedFuture(
                     new Pending("this node is busy with " + MAX_STREAMS + " other downloads"));
         }
         return AskPattern.ask(
                 host,
-                replyTo -> new DownloadProtocol.Open(job, query.name(), query.dtype(), query.version(), replyTo),
+                replyTo -> new DownloadProtocol.Open(
+                        job, query.name(), query.dtype(), query.version(), query.step(), replyTo),
                 OPEN_TIMEOUT,
                 system.scheduler());
     }
@@ -127,6 +139,12 @@ public final class DownloadRoute {
      * the cause as an error response.
      */
     private CompletionStage<HttpResponse> begin(Call call, Query query, Opened archive) {
+        if (query.step() != null
+                && archive.notes().stream().noneMatch(note -> note.endsWith(DownloadProtocol.stepNote(query.step())))) {
+            throw ErrorCode.NOT_DOWNLOADABLE.exception(
+                    "the control node that runs the jobs has an earlier release, which serves only the newest checkpoint",
+                    "Upgrade that node, or give no step");
+        }
         if (query.offset() >= archive.bytes()) {
             throw JsonBody.malformed("the archive has only " + archive.bytes() + " bytes", "Give a smaller offset");
         }
@@ -164,7 +182,10 @@ public final class DownloadRoute {
                 .withEntity(HttpEntities.create(
                         type, remainingBytes + (query.checksums() ? blocks * Digest128.BYTES * 2 : 0), body))
                 .addHeader(RawHeader.create("Cache-Control", "no-store"))
-                .addHeader(RawHeader.create("Content-Disposition", "attachment; filename=\"" + call.job() + ".tar\""))
+                .addHeader(RawHeader.create(
+                        "Content-Disposition",
+                        "attachment; filename=\"" + call.job() + (query.step() == null ? "" : "-step-" + query.step())
+                                + ".tar\""))
                 .addHeader(RawHeader.create("X-Archive-Version", archive.version()))
                 .addHeader(RawHeader.create("X-Archive-Bytes", Long.toString(archive.bytes())));
         for (String note : archive.notes().stream().limit(MAX_NOTES).toList()) {

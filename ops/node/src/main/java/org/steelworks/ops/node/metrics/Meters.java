@@ -224,6 +224,7 @@ public final class Meters implements StepListener {
         alerts(snapshot.alerts());
         nodes(snapshot.nodes());
         actors(snapshot.actors());
+        HealthGauges.of(snapshot).forEach(gauge -> setGauge(gauge.name(), gauge.description(), gauge.rows()));
         checkpoints(snapshot);
         runs();
         return registry.scrape();

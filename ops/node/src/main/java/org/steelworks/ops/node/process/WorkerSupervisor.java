@@ -12,7 +12,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -22,6 +21,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.device.Exclusion;
+import org.steelworks.core.health.ActorHealth;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.jobs.eval.EvalHost;
@@ -38,6 +38,11 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
 
     /** Workers normally exit within 1 s of their node. Leftover workers are killed after this timeout. */
     private static final Duration LEFTOVER_EXIT_TIMEOUT = Duration.ofSeconds(3);
+
+    public static final String SLOT_ROLE = "worker slot";
+
+    /** The name of a slot's actor, before the slot's number. */
+    public static final String SLOT_NAME = "worker-";
 
     public sealed interface Command {}
 
@@ -176,18 +181,20 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
 
     private ActorRef<WorkerActor.Command> spawn(int slot) {
         ActorRef<Command> self = getContext().getSelf();
-        Behavior<WorkerActor.Command> worker = Behaviors.supervise(WorkerActor.create(
-                        settings,
-                        streams,
-                        retainedWorkers,
-                        copies,
-                        slot,
-                        drained,
-                        schedule,
-                        clock,
-                        status -> self.tell(new Changed(status))))
+        Behavior<WorkerActor.Command> worker = Behaviors.supervise(ActorHealth.monitored(
+                        SLOT_ROLE,
+                        WorkerActor.create(
+                                settings,
+                                streams,
+                                retainedWorkers,
+                                copies,
+                                slot,
+                                drained,
+                                schedule,
+                                clock,
+                                status -> self.tell(new Changed(status)))))
                 .onFailure(SupervisorStrategy.restartWithBackoff(Duration.ofMillis(200), Duration.ofSeconds(10), 0));
-        return getContext().spawn(worker, "worker-" + slot, DispatcherSelector.blocking());
+        return getContext().spawn(worker, SLOT_NAME + slot, ActorHealth.blockingProps());
     }
 
     // ---- slots

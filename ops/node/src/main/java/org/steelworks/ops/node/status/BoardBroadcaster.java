@@ -1,9 +1,10 @@
 package org.steelworks.ops.node.status;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -29,7 +30,7 @@ public final class BoardBroadcaster extends AbstractBehavior<BoardBroadcaster.Co
     private record Boards(Set<ActorRef<StatusBoard.Command>> actors) implements Command {}
 
     private final Map<String, StatusBoard.Update> latestUpdates = new HashMap<>();
-    private final Deque<StatusBoard.RunHappened> events = new ArrayDeque<>();
+    private final RecentEvents events = new RecentEvents(MAX_EVENTS);
     private Set<ActorRef<StatusBoard.Command>> boards = Set.of();
 
     private BoardBroadcaster(ActorContext<Command> context) {
@@ -61,10 +62,7 @@ public final class BoardBroadcaster extends AbstractBehavior<BoardBroadcaster.Co
         } else if (update instanceof StatusBoard.DutiesRead) {
             latestUpdates.put("duties", update);
         } else if (update instanceof StatusBoard.RunHappened eventUpdate) {
-            events.addLast(eventUpdate);
-            if (events.size() > MAX_EVENTS) {
-                events.removeFirst();
-            }
+            events.add(eventUpdate.event());
         }
         boards.forEach(board -> board.tell(update));
         return this;
@@ -75,7 +73,9 @@ public final class BoardBroadcaster extends AbstractBehavior<BoardBroadcaster.Co
         added.removeAll(boards);
         for (ActorRef<StatusBoard.Command> board : added) {
             latestUpdates.values().forEach(board::tell);
-            events.forEach(board::tell);
+            List<RunEvent> recent = new ArrayList<>(events.newestFirst());
+            Collections.reverse(recent);
+            recent.forEach(event -> board.tell(new StatusBoard.RunHappened(event)));
         }
         boards = next.actors();
         return this;

@@ -4,6 +4,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.ops.admin.join.EphemeralMachine;
@@ -25,6 +27,7 @@ import org.steelworks.ops.platform.machine.NodeFigures;
  * @param alerts the alerts, most severe first
  * @param missing the nodes that are not members although they never left, sorted by name
  * @param ephemeral the ephemeral machines that are enrolled, sorted by name
+ * @param health the last hour, from which {@link SupervisionTree} is built
  */
 public record ClusterSnapshot(
         long takenAtMs,
@@ -39,7 +42,8 @@ public record ClusterSnapshot(
         List<Alert> alerts,
         List<KnownNode> missing,
         List<EphemeralMachine> ephemeral,
-        ControlPlane control) {
+        ControlPlane control,
+        Map<String, Health> health) {
     public ClusterSnapshot {
         members = List.copyOf(members);
         workers = List.copyOf(workers);
@@ -79,7 +83,8 @@ public record ClusterSnapshot(
                 alerts,
                 missing,
                 List.of(),
-                ControlPlane.UNKNOWN);
+                ControlPlane.UNKNOWN,
+                Map.of());
     }
 
     /** The names of the ephemeral machines that are enrolled and are not members. */
@@ -91,7 +96,8 @@ public record ClusterSnapshot(
     }
 
     /** Returns a copy with the parts that change with the time. */
-    ClusterSnapshot withAlerts(long nowMs, List<Alert> currentAlerts, ControlPlane currentControl) {
+    ClusterSnapshot withAlerts(
+            long nowMs, List<Alert> currentAlerts, ControlPlane currentControl, Map<String, Health> currentHealth) {
         return new ClusterSnapshot(
                 nowMs,
                 changeId,
@@ -105,7 +111,45 @@ public record ClusterSnapshot(
                 currentAlerts,
                 missing,
                 ephemeral,
-                currentControl);
+                currentControl,
+                currentHealth);
+    }
+
+    /** A node is declared lost some time after it stopped answering. */
+    public long beganMs(Alert alert) {
+        Health machine = health.getOrDefault(alert.subject(), Health.UNKNOWN);
+        boolean silent = alert.kind() == Alert.Kind.NODE_LOST && machine.condition() == Condition.UNREACHABLE;
+        return silent ? Math.min(machine.sinceMs(), alert.sinceMs()) : alert.sinceMs();
+    }
+
+    /** Returns the jobs that suffer from a problem of a machine, a worker or the control plane. */
+    public List<JobView> affectedBy(Alert alert) {
+        Predicate<JobView> affected =
+                switch (alert.kind()) {
+                    case NO_SCHEDULER, SCHEDULER_REFUSES -> job -> !job.state().ended();
+                    case NODE_UNREACHABLE, NODE_LOST, WORKER_GIVEN_UP, WORKER_RESTARTS, DRIVER_HANGS -> {
+                        Set<String> ids = jobsOfLastFailure(alert.subject());
+                        yield job -> ids.contains(job.id().value());
+                    }
+                    default -> null;
+                };
+        return affected == null ? List.of() : jobs.stream().filter(affected).toList();
+    }
+
+    /** The units of a preprocessing job have no actors in the tree, so only the job's events name their machine. */
+    public Set<String> jobsOfLastFailure(String machineOrWorker) {
+        Set<String> ids = new TreeSet<>();
+        health.getOrDefault(machineOrWorker, Health.UNKNOWN).recent().stream()
+                .limit(1)
+                .forEach(failure -> {
+                    ids.addAll(failure.jobs());
+                    events.stream()
+                            .filter(event -> machineOrWorker.equals(event.worker())
+                                    && EventTone.isNotable(event.type())
+                                    && event.timeMs() >= failure.atMs() - AlertRule.MAX_WAIT_MS)
+                            .forEach(event -> ids.add(event.job()));
+                });
+        return ids;
     }
 
     /** Whether an alert says that the job makes no progress. */

@@ -15,7 +15,7 @@ final class ControlAlerts {
     /** A failover or a restart of the database ends within this time. */
     private static final long LASTING_MS = 30_000;
 
-    private static final long MAX_LAG_MS = 300_000;
+    static final long MAX_LAG_MS = 300_000;
     private static final long CERTIFICATE_NOTICE_MS = 30 * 86_400_000L;
 
     private ControlAlerts() {}

@@ -23,7 +23,7 @@ import org.steelworks.ops.node.status.Alert.Variant;
  * Derives the alerts about wrong devices and doubtful results. Both inputs are journalled, so these alerts survive a
  * restart and the absence of a machine.
  */
-final class DeviceAlerts {
+public final class DeviceAlerts {
     private final DeviceReport report;
     private final Set<String> presentWorkers;
     private final Map<String, JobView> doubtfulJobs = new LinkedHashMap<>();
@@ -85,7 +85,21 @@ final class DeviceAlerts {
                 .toList();
         String label = device.equals(worker) ? worker : worker + " (" + device + ")";
         Variant variant = presentWorkers.contains(worker) ? Variant.USUAL : Variant.ABSENT;
-        alerts.add(new Alert(kind, worker, sinceMs, List.of(worker, foundBy, label), reason, variant, touched));
+        Reason present = doubtfulJobs.containsKey(foundBy) ? reason : withoutDoubt(reason);
+        alerts.add(new Alert(kind, worker, sinceMs, List.of(worker, foundBy, label), present, variant, touched));
+    }
+
+    /** A finding outlives the doubt about the steps of the job that made it. */
+    public static Reason withoutDoubt(Reason finding) {
+        if (finding.is(ReasonCode.AUDIT_FAULTY)) {
+            return ReasonCode.AUDIT_FOUND.of(
+                    finding.arguments().get(0), finding.arguments().get(1));
+        }
+        return new Reason(
+                finding.code(),
+                finding.literal(),
+                finding.arguments().stream().map(DeviceAlerts::withoutDoubt).toList(),
+                finding.details());
     }
 
     private void checkDispute(Dispute dispute, long nowMs) {

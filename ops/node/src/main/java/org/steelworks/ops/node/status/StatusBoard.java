@@ -9,6 +9,7 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -142,6 +143,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
             new BoundedTable<>(MAX_JOBS, job -> job.state().ended());
     private final BoundedTable<NodeFigures> nodes = new BoundedTable<>(MAX_NODES, figures -> false);
     private final BoardHistory history;
+    private final HealthHistory health = new HealthHistory(MAX_NODES + MAX_ACTORS + MAX_WORKERS);
     private final NodeRoster roster;
     private final ActorRef<RosterFile.Content> rosterFile;
     private Set<ActorRef<Command>> boards = Set.of();
@@ -149,7 +151,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     private List<KnownNode> missing = List.of();
     private List<EphemeralMachine> ephemeral = List.of();
     private boolean rosterBroadcastPending;
-    private final Deque<RunEvent> events = new ArrayDeque<>();
+    private final RecentEvents events = new RecentEvents(KEPT_EVENTS);
     private final Deque<StatusChange> changes = new ArrayDeque<>();
     private final Set<ActorRef<StatusChange>> subscribers = new LinkedHashSet<>();
     private ClusterView members = new ClusterView(List.of());
@@ -234,6 +236,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         WorkerView worker = changed.worker();
         WorkerView before = workers.get(worker.id());
         history.worker(before, worker, clock.millis());
+        health.onWorker(before, displayView(worker), clock.millis());
         if (workers.put(worker.id(), worker)) {
             publish(Subject.WORKER, worker.id(), displayView(worker));
         }
@@ -351,6 +354,8 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     private Behavior<Command> onTick(Tick tick) {
         updateRoster();
+        removeEndedActors();
+        sampleHealth();
         if (rosterBroadcastPending) {
             broadcastRoster();
         }
@@ -361,6 +366,26 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
             publish(Subject.ATTENTION, "", current);
         }
         return this;
+    }
+
+    private void sampleHealth() {
+        health.sample(
+                HealthRule.ofMachines(members.members(), missing),
+                actors.inOrder(),
+                workers.inOrder().stream().map(this::displayView).toList(),
+                clock.millis());
+    }
+
+    private void removeEndedActors() {
+        long oldestMs = clock.millis() - HourStrip.MINUTES * HourStrip.MINUTE_MS;
+        removeActors(actor -> actor.state().ended() && actor.progressMs() < oldestMs);
+    }
+
+    private void removeActors(Predicate<ActorView> filter) {
+        actors.inOrder().stream()
+                .filter(filter)
+                .toList()
+                .forEach(actor -> onActorRemoved(new ActorRemoved(actor.node(), actor.path())));
     }
 
     private static List<String> alertKeys(List<Alert> alerts) {
@@ -388,6 +413,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     private Behavior<Command> onActorChanged(ActorChanged changed) {
         ActorView actor = changed.actor();
+        health.onActor(actors.get(key(actor.node(), actor.path())), actor, clock.millis());
         if (actors.put(key(actor.node(), actor.path()), actor)) {
             publish(Subject.ACTOR, key(actor.node(), actor.path()), actor);
         }
@@ -431,10 +457,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
             return this;
         }
         history.event(update.event());
-        events.addFirst(update.event());
-        if (events.size() > KEPT_EVENTS) {
-            events.removeLast();
-        }
+        events.add(update.event());
         publish(Subject.EVENT, update.event().job(), update.event());
         return this;
     }
@@ -455,10 +478,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                     .map(WorkerView::id)
                     .toList()
                     .forEach(this::forgetWorker);
-            actors.inOrder().stream()
-                    .filter(actor -> gone.contains(actor.node()))
-                    .toList()
-                    .forEach(actor -> onActorRemoved(new ActorRemoved(actor.node(), actor.path())));
+            removeActors(actor -> gone.contains(actor.node()));
             publish(Subject.MEMBERS, "", members.members());
             Set<String> before = unreachable;
             unreachable = members.members().stream()
@@ -467,6 +487,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                     .collect(Collectors.toSet());
             publishWorkers(worker -> before.contains(worker.node()) != unreachable.contains(worker.node()));
             updateRoster();
+            sampleHealth();
         }
         return this;
     }
@@ -495,15 +516,17 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                     actors.sorted(Comparator.comparing(ActorView::role)
                             .thenComparing(ActorView::node)
                             .thenComparing(ActorView::path)),
-                    new ArrayList<>(events),
+                    events.newestFirst(),
                     nodes.sorted(Comparator.comparing(NodeFigures::node)),
                     history.runs(),
                     List.of(),
                     roster.missing(),
                     ephemeral,
-                    ControlPlane.UNKNOWN);
+                    ControlPlane.UNKNOWN,
+                    Map.of());
         }
-        get.replyTo().tell(snapshot.withAlerts(clock.millis(), alerts(), history.control(clock.millis())));
+        get.replyTo()
+                .tell(snapshot.withAlerts(clock.millis(), alerts(), history.control(clock.millis()), health.current()));
         return this;
     }
 

@@ -24,9 +24,14 @@ final class WorkerRule {
         }
         boolean dropped = run != null
                 && worker.generation() > 0
-                && (worker.generation() < job.generation() || !run.members().isEmpty());
+                && (worker.generation() < job.generation()
+                        || (worker.generation() == job.generation()
+                                && !run.members().isEmpty()));
         if (dropped || (!reachable && worker.state() != State.DRAINED && worker.state() != State.STOPPED)) {
             return withStatus(worker, State.LOST, worker.device(), 0, 0);
+        }
+        if (worker.state() == State.LOST) {
+            return withStatus(worker, State.RESTARTING, worker.device(), 0, 0);
         }
         return run == null ? worker : withStatus(worker, State.CATCHING_UP, worker.device(), 0, 0);
     }

@@ -47,8 +47,13 @@ public record WorkerView(
         CATCHING_UP,
         /** Member of a run's generation. */
         RUNNING,
-        /** The process exited and will be restarted, or the node is unreachable. */
+        /**
+         * Its node is unreachable, or its run has dropped it. In a node's own report, the process has exited and will be
+         * restarted.
+         */
         LOST,
+        /** The process has exited and will be restarted. Nodes report {@link #LOST}, which every release can read. */
+        RESTARTING,
         /** The process exited and will not be restarted. */
         STOPPED,
         /** Its node is drained: it serves no run. */

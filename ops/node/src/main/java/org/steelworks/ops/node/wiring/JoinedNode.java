@@ -21,6 +21,7 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.steelworks.core.aeron.DataPlaneLost;
 import org.steelworks.core.aeron.MediaDriverStartException;
+import org.steelworks.core.health.ActorHealth;
 import org.steelworks.core.node.JoinRefusals;
 import org.steelworks.core.node.Node;
 import org.steelworks.core.node.NodeSettings;
@@ -35,7 +36,6 @@ import org.steelworks.ops.node.process.WorkerStreams;
 import org.steelworks.ops.node.process.WorkerSupervisor;
 import org.steelworks.ops.node.status.ActorHealthReporter;
 import org.steelworks.ops.node.status.BoardBroadcaster;
-import org.steelworks.ops.platform.health.ActorHealth;
 
 /**
  * A node without the control role. Depending on its roles, it runs workers, preprocesses data and feeds runs. It has no
@@ -99,8 +99,7 @@ public final class JoinedNode implements AutoCloseable {
             int incarnation) {
         return Behaviors.setup(context -> {
             Clock clock = Clock.systemUTC();
-            ActorHealth health = new ActorHealth(settings.name(), clock);
-            context.spawn(ActorHealthReporter.create(health), "actor-health");
+            context.spawn(ActorHealthReporter.create(settings.name()), "actor-health");
             ActorRef<BoardBroadcaster.Command> broadcaster = context.spawn(BoardBroadcaster.create(), "board-post");
             context.spawn(
                     NodeGuardian.resourceReporter(config, settings, clock, broadcaster),
@@ -111,19 +110,19 @@ public final class JoinedNode implements AutoCloseable {
                     "duty-reader",
                     DispatcherSelector.blocking());
             if (settings.roles().contains("data")) {
-                context.spawn(unitHost(config, health, null), "unit-host");
-                context.spawn(feed.feedHostBehavior(config, settings, health), "feed-host", ActorHealth.props());
+                context.spawn(unitHost(config, null), "unit-host");
+                context.spawn(feed.feedHostBehavior(config, settings), "feed-host", ActorHealth.props());
             }
             if (settings.roles().contains("gpu")) {
                 context.spawn(
-                        EvalHost.create(slots(config, settings), settings.dir()),
+                        ActorHealth.monitored(
+                                "evaluation host", EvalHost.create(slots(config, settings), settings.dir())),
                         "evaluation-host",
-                        DispatcherSelector.blocking());
-                Behavior<WorkerSupervisor.Command> workers = health.monitored(
-                        WorkerSupervisor.Command.class,
+                        ActorHealth.blockingProps());
+                Behavior<WorkerSupervisor.Command> workers = ActorHealth.monitored(
                         "worker supervisor",
                         supervisor(config, settings, feed, streams, keptWorkers, clock, broadcaster, incarnation));
-                Props props = DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX);
+                Props props = ActorHealth.blockingProps();
                 if (refusal(settings).isEmpty()) {
                     context.spawn(workers, "workers", props);
                 } else {
@@ -164,10 +163,9 @@ public final class JoinedNode implements AutoCloseable {
      * Creates the actor that runs preprocessing units on a {@code data} node. If {@code processes} is null, the units
      * run in the node's process.
      */
-    static Behavior<Void> unitHost(Config config, ActorHealth health, UnitProcesses processes) {
+    static Behavior<Void> unitHost(Config config, UnitProcesses processes) {
         return UnitHost.supervised(
-                health.monitored(UnitHost.Command.class, "unit host", UnitHost.create(threads(config), processes)),
-                ActorHealth.props());
+                ActorHealth.monitored("unit host", UnitHost.create(threads(config), processes)), ActorHealth.props());
     }
 
     private static int threads(Config config) {

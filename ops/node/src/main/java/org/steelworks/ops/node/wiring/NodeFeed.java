@@ -17,6 +17,7 @@ import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.aeron.LinkFaults;
 import org.steelworks.core.aeron.MediaDriverOwner;
 import org.steelworks.core.aeron.StreamPlan;
+import org.steelworks.core.health.ActorHealth;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.data.feed.FeedAgent;
 import org.steelworks.data.feed.FeedHost;
@@ -24,7 +25,6 @@ import org.steelworks.data.feed.FeedLimits;
 import org.steelworks.data.shard.ShardCopies;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.TaskSettings;
-import org.steelworks.ops.platform.health.ActorHealth;
 import org.steelworks.ops.remote.s3.FetchInputs;
 
 /**
@@ -115,10 +115,10 @@ record NodeFeed(MediaDriverOwner driver, FeedAgent agent) implements AutoCloseab
     /**
      * Creates the actor that feeds this node's runs. With the {@code data} role, it also feeds the runs of other nodes.
      */
-    Behavior<FeedHost.Command> feedHostBehavior(Config config, NodeSettings settings, ActorHealth health) {
+    Behavior<FeedHost.Command> feedHostBehavior(Config config, NodeSettings settings) {
         Behavior<FeedHost.Command> feedHostBehavior = FeedHost.create(
                 agent, shardCopies(config), settings.name(), settings.roles().contains("data"));
-        return Behaviors.supervise(health.monitored(FeedHost.Command.class, "feed host", feedHostBehavior))
+        return Behaviors.supervise(ActorHealth.monitored("feed host", feedHostBehavior))
                 .onFailure(SupervisorStrategy.restart());
     }
 

@@ -19,6 +19,7 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.steelworks.core.health.ActorHealth;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.node.CertificateEnd;
 import org.steelworks.core.node.ClusterView;
@@ -44,12 +45,12 @@ import org.steelworks.ops.node.process.WorkerStreams;
 import org.steelworks.ops.node.process.WorkerSupervisor;
 import org.steelworks.ops.node.status.ActorHealthReporter;
 import org.steelworks.ops.node.status.BoardBroadcaster;
+import org.steelworks.ops.node.status.HealthRule;
 import org.steelworks.ops.node.status.NodeDuties;
 import org.steelworks.ops.node.status.ResourceSampler;
 import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.TaskSettings;
-import org.steelworks.ops.platform.health.ActorHealth;
 import org.steelworks.ops.platform.version.ProductVersion;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.remote.webhook.Webhooks;
@@ -109,14 +110,10 @@ record NodeGuardian(
         ActorSystem<Void> system = context.getSystem();
         Clock clock = Clock.systemUTC();
         Meters meters = new Meters();
-        ActorHealth health = new ActorHealth(settings.name(), clock);
-        context.spawn(ActorHealthReporter.create(health), "actor-health");
+        context.spawn(ActorHealthReporter.create(settings.name()), "actor-health");
         context.spawn(DeadLetterCounter.create(meters), "letters");
         ActorRef<StatusBoard.Command> board = context.spawn(
-                health.monitored(
-                        StatusBoard.Command.class,
-                        "status board",
-                        StatusBoard.create(clock, settings.name(), settings.dir())),
+                ActorHealth.monitored("status board", StatusBoard.create(clock, settings.name(), settings.dir())),
                 "status-board",
                 ActorHealth.props());
         if (!webhooks.isEmpty()) {
@@ -145,17 +142,16 @@ record NodeGuardian(
                         "members")),
                 "membership");
         ActorRef<WorkerSupervisor.Command> workers = context.spawn(
-                health.monitored(
-                        WorkerSupervisor.Command.class,
+                ActorHealth.monitored(
                         "worker supervisor",
                         WorkerSupervisor.create(workers(incarnation), streams, retainedWorkers, clock, status -> {
                             slots.update(status);
                             reporter.onSlotStatus(status);
                         })),
                 "workers",
-                DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX));
+                ActorHealth.blockingProps());
         RunFeeder.LocalNode feeds = new RunFeeder.LocalNode(
-                context.spawn(feed.feedHostBehavior(config, settings, health), "feed-host", ActorHealth.props()),
+                context.spawn(feed.feedHostBehavior(config, settings), "feed-host", ActorHealth.props()),
                 settings.name(),
                 NodeFeed.isJoinable(settings));
         FolderLock.nameHolder(settings.name());
@@ -163,7 +159,7 @@ record NodeGuardian(
         CopiedJobs copiedJobs = new CopiedJobs(jobsDir, settings.name(), FactFolder.in(jobsDir));
         Replicas replicas = startReplication(context, copiedJobs, clock);
         TrainingLauncher.NodeServices services =
-                new TrainingLauncher.NodeServices(feeds, reporter::run, clock, meters, health, replicas.ofRun());
+                new TrainingLauncher.NodeServices(feeds, reporter::run, clock, meters, replicas.ofRun());
         context.spawn(
                 dutyReporter(config, settings, tokens::databaseFailure, replicas.copiers(), broadcaster),
                 "duty-reader",
@@ -185,22 +181,23 @@ record NodeGuardian(
                         clock,
                         // Hold jobs only at the first start. They resume if the scheduler restarts within this process.
                         () -> deferResume.getAndSet(false),
-                        scheduling -> health.monitored(
-                                JobScheduler.Command.class,
+                        scheduling -> ActorHealth.monitored(
                                 "job scheduler",
                                 HubLookups.wrap(
                                         TrackedJobs.wrap(scheduling, trackers, clock),
                                         HubSettings.ofProcess(),
                                         HubLookups.LOOKUP_TIMEOUT))),
-                DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX));
+                ActorHealth.blockingProps());
         system.eventStream()
                 .tell(new EventStream.Subscribe<>(JobScheduler.RevocationsRestored.class, scheduler.narrow()));
         if (settings.roles().contains("data")) {
-            context.spawn(JoinedNode.unitHost(config, health, ChildUnits.of(TaskSettings.from(config))), "unit-host");
+            context.spawn(JoinedNode.unitHost(config, ChildUnits.of(TaskSettings.from(config))), "unit-host");
         }
         if (options.slots() > 0) {
             context.spawn(
-                    EvalHost.create(options.slots(), settings.dir()), "evaluation-host", DispatcherSelector.blocking());
+                    ActorHealth.monitored("evaluation host", EvalHost.create(options.slots(), settings.dir())),
+                    "evaluation-host",
+                    ActorHealth.blockingProps());
         }
 
         var unused = NodeApi.serve(
@@ -236,8 +233,14 @@ record NodeGuardian(
         CopyHealth records = new CopyHealth(clock);
         CopyHealth rest = new CopyHealth(clock);
         context.spawn(JobsFolderHost.create(jobs.dir(), tracker), JobsFolderHost.NAME, DispatcherSelector.blocking());
-        context.spawn(Standby.create(jobs, catchUp, records, false), "standby-records", DispatcherSelector.blocking());
-        context.spawn(Standby.create(jobs, catchUp, rest, true), "standby-rest", DispatcherSelector.blocking());
+        context.spawn(
+                ActorHealth.monitored(HealthRule.RECORD_COPIER, Standby.create(jobs, catchUp, records, false)),
+                "standby-records",
+                ActorHealth.blockingProps());
+        context.spawn(
+                ActorHealth.monitored(HealthRule.CHECKPOINT_COPIER, Standby.create(jobs, catchUp, rest, true)),
+                "standby-rest",
+                ActorHealth.blockingProps());
         return new Replicas(tracker::of, catchUp, List.of(records, rest));
     }
 

@@ -13,6 +13,11 @@ public final class DownloadProtocol {
 
     private DownloadProtocol() {}
 
+    /** The end of the note that names the step of an archive's model. */
+    public static String stepNote(long step) {
+        return ": the model of step " + step;
+    }
+
     /** A request to the host. */
     public sealed interface Command extends JobMessage {}
 
@@ -21,8 +26,9 @@ public final class DownloadProtocol {
      *
      * @param name the model card's title
      * @param version the archive version of a download to resume, or null for the newest
+     * @param step the step of a training job's checkpoint, or null for the newest
      */
-    public record Open(JobView job, String name, DType dtype, String version, ActorRef<Answer> replyTo)
+    public record Open(JobView job, String name, DType dtype, String version, Long step, ActorRef<Answer> replyTo)
             implements Command {}
 
     /** Reads the block that starts at {@code offset} of an open archive. */

@@ -39,7 +39,7 @@ final class Downloads {
             Cause.CHANGED, "the job's files have changed since the download started", "Start the download again");
 
     /** Identifies a request when it is repeated. */
-    private record Key(JobId job, long changedMs, String name, DType dtype, String version) {}
+    private record Key(JobId job, long changedMs, String name, DType dtype, String version, Long step) {}
 
     private final Map<Key, CompletableFuture<Answer>> opening = new ConcurrentHashMap<>();
     private final OpenArchives archives = new OpenArchives(System::nanoTime);
@@ -70,7 +70,12 @@ final class Downloads {
             return CompletableFuture.completedFuture(resumed.metadata());
         }
         Key key = new Key(
-                request.job().id(), request.job().changedMs(), request.name(), request.dtype(), request.version());
+                request.job().id(),
+                request.job().changedMs(),
+                request.name(),
+                request.dtype(),
+                request.version(),
+                request.step());
         CompletableFuture<Answer> work = opening.get(key);
         if (work == null && opening.size() >= OpenArchives.MAX_OPEN) {
             return CompletableFuture.completedFuture(BUSY);
@@ -110,7 +115,12 @@ final class Downloads {
         Archive archive = new ChildArchive(
                 tasks,
                 request.job(),
-                new ModelFiles(request.name(), request.dtype(), damaged.faults(), owner != null && owner.confined()));
+                new ModelFiles(
+                        request.name(),
+                        request.dtype(),
+                        request.step(),
+                        damaged.faults(),
+                        owner != null && owner.confined()));
         if (request.version() != null
                 && !request.version().equals(archive.metadata().version())) {
             archive.close();

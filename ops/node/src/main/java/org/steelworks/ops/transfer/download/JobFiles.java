@@ -43,7 +43,12 @@ final class JobFiles {
         try {
             files.add(RunKind.ofJob(job.kind()), job.id().value(), new JobFolder(Path.of(job.dir())));
             if (files.contents.files().isEmpty()) {
-                throw noResults(job);
+                throw models.wantedStep() == null
+                        ? noResults(job)
+                        : new DownloadRefusal(
+                                Cause.NOTHING_YET,
+                                "job " + job.id() + " has no checkpoint of step " + models.wantedStep(),
+                                "The job's page lists its checkpoints. steel fork computes the weights of any other step again");
             }
             requireLastStep(job);
             return files.contents;

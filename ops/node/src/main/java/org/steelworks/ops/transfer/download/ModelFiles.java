@@ -38,13 +38,14 @@ import org.steelworks.ops.run.trust.TrustText;
 import org.steelworks.ops.transfer.download.DownloadProtocol.Cause;
 
 /**
- * The export of a run's newest checkpoint.
+ * The export of a run's checkpoint.
  *
  * @param title the model card's title
+ * @param wantedStep the checkpoint's step, or null for the newest
  * @param damaged see {@link DamagedCheckpoints#faults}
  * @param confined whether a missing base model is fetched without the node's hub token
  */
-record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolean confined) {
+record ModelFiles(String title, DType dtype, Long wantedStep, Map<String, String> damaged, boolean confined) {
     /** Adds the export under the folder {@code archiveDir}. Adds nothing if the run has no checkpoint. */
     void addTo(ArchiveContents contents, String archiveDir, JobFolder run) throws IOException {
         try {
@@ -62,7 +63,10 @@ record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolea
             CheckpointLocation.SearchResult found = null;
             ModelFolder model;
             try {
-                found = CheckpointLocation.newest(searchRoot, checkpoint -> damaged.get(identity(checkpoint)));
+                found = CheckpointLocation.newest(
+                        searchRoot,
+                        step -> wantedStep == null || step == wantedStep,
+                        checkpoint -> damaged.get(identity(checkpoint)));
                 new RecordedModels(confined).fetch(RecordedModels.missingBase(searchRoot), note -> {});
                 model = contents.keepOpen(ModelFolder.openVerifying(found));
             } catch (NoSuchFileException | FormatException e) {
@@ -86,7 +90,7 @@ record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolea
             throws IOException {
         model.notes().forEach(note -> contents.note(archiveDir + ": " + note));
         long step = checkpoint.manifest().facts().step();
-        contents.note(archiveDir + ": the model of step " + step);
+        contents.note(archiveDir + DownloadProtocol.stepNote(step));
         run.resolve(AuditFile.FILE);
         Trust trust = ModelTrust.at(run.root(), step);
         (archiveDir.contains("/") ? TrustText.warning(archiveDir, trust) : TrustText.jobWarning(archiveDir, trust))

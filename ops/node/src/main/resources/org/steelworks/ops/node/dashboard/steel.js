@@ -54,9 +54,9 @@
   const typing = (section) => section.contains(document.activeElement) && document.activeElement.matches('input,select');
 
   /* The page fetches itself again and touches only what the server renders differently: a press of a button, a selection and
-     what is folded open outlive it, and a large page costs little. Ages, answers and readouts are the page's own. A button is
+     what is folded open outlive it, and a large page costs little. Ages, answers and charts are the page's own. A button is
      known by what it does: one that does something else never takes its place under a finger. */
-  const OWN = 'time[data-age],.answer,.readout';
+  const OWN = 'time[data-age],.answer,[data-own]';
   const KEPT = ['open', 'disabled'];
   const key = (button) => button.dataset.method + button.dataset.call + (button.dataset.body || '');
   const nameOf = (node) => node.dataset?.row || node.id || (node.dataset?.call ? key(node) : '');
@@ -81,7 +81,7 @@
       return;
     }
     if (old === stale || (old.matches('section') && typing(old))) return;
-    if (old.matches('.badge') && old.textContent !== next.textContent) flash(old.closest('tr'));
+    if (old.matches('.badge:not(#actors *)') && old.textContent !== next.textContent) flash(old.closest('tr'));
     dress(old, next);
     if (old.matches(OWN)) return;
     const wanted = [...next.childNodes];
@@ -132,7 +132,8 @@
     fetching = true;
     wanted = false;
     try {
-      const answer = await fetch(location.pathname + location.search, { headers: { Accept: 'text/html' }, cache: 'no-store', signal: AbortSignal.timeout(20000) });
+      const { search } = location;
+      const answer = await fetch(location.pathname + search, { headers: { Accept: 'text/html' }, cache: 'no-store', signal: AbortSignal.timeout(20000) });
       if (answer.status === 401) {
         location.reload();
         return;
@@ -140,11 +141,16 @@
       if (answer.ok) {
         heardAt = Date.now();
         const next = new DOMParser().parseFromString(await answer.text(), 'text/html').getElementById('main');
+        if (search !== location.search) {
+          wanted = true;
+          return;
+        }
         label(next);
         patch(document.getElementById('main'), next);
         showAnswers();
         showAges();
         speak();
+        dispatchEvent(new Event('steel:patched'));
       }
     } catch (lost) {
       link(false);
@@ -247,53 +253,32 @@
     refresh();
   });
 
-  /* Charts: the value under the pointer, from the same numbers as the API's. */
-  const SVG = 'http://www.w3.org/2000/svg';
-  let curve = { job: '', at: 0, points: [] };
-  const nearest = async (figure, event) => {
-    const { job } = figure.dataset;
-    if (curve.job !== job || Date.now() - curve.at > 2000) {
-      curve = { job, at: Date.now(), points: curve.job === job ? curve.points : [] };
-      curve.loading = fetch('/api/v1/jobs/' + job + '/metrics').then(async (answer) => {
-        if (answer.ok) curve.points = (await answer.json()).points;
-      });
-    }
-    await curve.loading;
-    const svg = figure.querySelector('svg');
-    const name = figure.dataset.chart;
-    const before = curve.points[0]?.[name + '_before'];
-    const points = curve.points.filter((point) => name in point);
-    if (before !== undefined) points.push({ step: curve.points[0].step - 1, [name]: before });
-    if (!points.length || !svg) return null;
-    const box = svg.getBoundingClientRect();
-    const { left, right, first, last } = svg.dataset;
-    const x = ((event.clientX - box.left) / box.width) * svg.viewBox.baseVal.width;
-    const step = Number(first) + ((x - left) / (right - left)) * (last - first);
-    return points.reduce((a, b) => (Math.abs(b.step - step) < Math.abs(a.step - step) ? b : a));
+  /* The address keeps the view: the opened rows, the filter of events, and the range of the charts. */
+  const show = (url) => {
+    history.pushState(null, '', url.pathname + url.search);
+    dispatchEvent(new Event('steel:view'));
   };
-  /* A click on the loss curve opens the samples of that step. */
-  document.addEventListener('click', async (event) => {
-    const figure = event.target.closest('figure[data-chart=loss]');
-    const near = figure && await nearest(figure, event);
-    if (near) location.assign('/ui/runs/' + figure.dataset.job + '/samples?step=' + near.step);
-  });
-  document.addEventListener('pointermove', async (event) => {
-    const figure = event.target.closest('figure[data-chart]');
-    const near = figure && await nearest(figure, event);
-    if (!near) return;
-    const svg = figure.querySelector('svg');
-    const { left, right, first, last } = svg.dataset;
-    let cross = svg.querySelector('.chart-cross');
-    if (!cross) {
-      cross = svg.appendChild(document.createElementNS(SVG, 'line'));
-      cross.setAttribute('class', 'chart-cross');
-      cross.setAttribute('y1', '14');
-      cross.setAttribute('y2', '210');
+  addEventListener('steel:view', refresh);
+  addEventListener('popstate', () => dispatchEvent(new Event('steel:view')));
+  document.addEventListener('click', (event) => {
+    const anchor = event.target.closest('a[data-view],a.tongue');
+    if (anchor?.matches('.tongue')) {
+      const url = new URL(location.href);
+      url.searchParams.set('lang', anchor.lang);
+      anchor.href = url;
+    } else if (anchor && !event.ctrlKey && !event.metaKey) {
+      event.preventDefault();
+      show(new URL(anchor.href));
     }
-    const at = Number(left) + ((near.step - first) / (last - first)) * (right - left);
-    cross.setAttribute('x1', at);
-    cross.setAttribute('x2', at);
-    const value = near[figure.dataset.chart];
-    figure.querySelector('.readout').textContent = near.step + ': ' + (value === null ? '–' : Number(value.toPrecision(6)));
+  });
+  document.addEventListener('submit', (event) => {
+    if (!event.target.matches('[data-view]')) return;
+    event.preventDefault();
+    const url = new URL(location.href);
+    for (const [name, value] of new FormData(event.target)) {
+      if (value) url.searchParams.set(name, value);
+      else url.searchParams.delete(name);
+    }
+    show(url);
   });
 })();

@@ -90,7 +90,7 @@ class DashboardBrowserTest {
 
     @BeforeEach
     void openPage() {
-        visit = browser.newSession("en-GB", 1280, 900);
+        visit = browser.newAccessibilitySession("en-GB", 1280, 900);
         page = visit.page();
     }
 
@@ -175,6 +175,8 @@ class DashboardBrowserTest {
                     i == 2 ? "java.io.IOException: worker 0 closed its pipe" : null,
                     0,
                     0,
+                    0,
+                    null,
                     0)));
         }
         String job = run.job().value();
@@ -212,7 +214,7 @@ class DashboardBrowserTest {
                 120,
                 2,
                 failure == null ? 0 : 1,
-                Reason.plain(failure),
+                failure == null ? null : Reason.plain(failure),
                 now,
                 now - 400,
                 null);
@@ -247,9 +249,8 @@ class DashboardBrowserTest {
     }
 
     private void assertFitsAPhone() {
-        org.assertj.core.api.Assertions.assertThat(
-                        ((Number) page.evaluate("document.documentElement.scrollWidth")).intValue())
-                .isLessThanOrEqualTo(390);
+        await().pollInSameThread()
+                .untilAsserted(() -> Assertions.assertThat(visit.cutOff()).isEmpty());
     }
 
     private void screenshot(String name) {
@@ -259,7 +260,7 @@ class DashboardBrowserTest {
     }
 
     @Test
-    void shouldShowALostWorkerWithinTwoSeconds() {
+    void shouldShowAKilledWorkerWithinTwoSeconds() {
         signIn("/");
         assertThat(workerRow("node-1/w1")).containsText("Running");
         screenshot("overview");
@@ -268,9 +269,10 @@ class DashboardBrowserTest {
                 new StatusBoard.WorkerChanged(worker(1, WorkerView.State.LOST, "process 4243 was killed (signal 9)")));
 
         assertThat(workerRow("node-1/w1"))
-                .containsText("Lost", new LocatorAssertions.ContainsTextOptions().setTimeout(MAX_UPDATE_LATENCY_MS));
+                .containsText(
+                        "Restarting", new LocatorAssertions.ContainsTextOptions().setTimeout(MAX_UPDATE_LATENCY_MS));
         assertThat(workerRow("node-1/w1")).containsText("signal 9");
-        assertThat(page.locator("#tiles")).containsText("1 lost");
+        assertThat(page.locator("#tiles")).not().containsText("lost");
         screenshot("overview-lost");
 
         server.board.tell(new StatusBoard.WorkerChanged(worker(1, WorkerView.State.RUNNING, null)));
@@ -278,47 +280,103 @@ class DashboardBrowserTest {
                 .containsText("Running", new LocatorAssertions.ContainsTextOptions().setTimeout(MAX_UPDATE_LATENCY_MS));
     }
 
-    @Test
-    void shouldShowMembersActorsAndTheirHealth() {
-        signIn("/ui/cluster");
-
-        assertThat(page.locator("#members")).containsText("Unreachable");
-        Locator supervisor = page.locator("#actors tr", new Page.LocatorOptions().setHasText("worker supervisor"));
-        assertThat(supervisor).containsText("closed its pipe");
-        assertThat(supervisor).containsText("ago");
-        screenshot("cluster");
-
+    private void reportActor(
+            String path, String role, ActorView.State state, long mailbox, long handlingMs, String failure) {
         server.board.tell(new StatusBoard.ActorChanged(new ActorView(
-                "/user/run-coordinator",
-                "run coordinator",
-                "node-1",
-                ActorView.State.RESTARTING,
-                7,
-                2,
-                System.currentTimeMillis(),
-                "journal timed out",
+                path,
+                role,
+                "node-3",
+                state,
+                mailbox,
+                0,
+                1,
+                failure,
                 0,
                 0,
-                0)));
-        Locator coordinator = page.locator("#actors tr", new Page.LocatorOptions().setHasText("run coordinator"));
-        assertThat(coordinator)
-                .containsText(
-                        "Restarting", new LocatorAssertions.ContainsTextOptions().setTimeout(MAX_UPDATE_LATENCY_MS));
-        assertThat(coordinator).containsText("journal timed out");
+                0,
+                path.endsWith("feed") ? run.job().value() : null,
+                handlingMs)));
+    }
+
+    private Locator branch(String id) {
+        return page.locator("#actors tr[data-row='" + id + "']");
+    }
+
+    @Test
+    void shouldFoldHealthyBranchesAndOpenTheOthers() {
+        reportActor("/user/host", "feed host", ActorView.State.RUNNING, 0, 0, null);
+        reportActor("/user/host/feed", "feed", ActorView.State.RUNNING, 0, 0, null);
+        reportActor("/user/host/ended", "feed", ActorView.State.STOPPED, 0, 0, null);
+        signIn("/ui/cluster");
+        Locator feed = branch("node-3/user/host/feed");
+        assertThat(branch("node-2")).containsText("No answer");
+        assertThat(page.locator("#control"))
+                .containsText("runs the job scheduler", new LocatorAssertions.ContainsTextOptions().setTimeout(20_000));
+        assertThat(branch("node-3")).containsText(run.job().value());
+        assertThat(feed).hasCount(0);
+
+        branch("node-3").locator("a.toggle").click();
+        assertThat(feed).containsText("Idle");
+        page.reload();
+        assertThat(feed).containsText(run.job().value());
+        assertThat(branch("node-3/user/host/ended")).hasCount(0);
+        branch("node-3").locator("a.toggle").click();
+        assertThat(feed).hasCount(0);
+
+        reportActor("/user/host/feed", "feed", ActorView.State.BUSY, 450, 90_000, null);
+        assertThat(feed).containsText("Stuck");
+        assertThat(feed).containsText("450");
+        assertThat(feed).containsText("began 2 min");
+        assertThat(feed.locator(".strip .bad")).isVisible();
+        reportActor("/user/host/feed", "feed", ActorView.State.RESTARTING, 0, 0, "<b>no shard</b>");
+        assertThat(feed).containsText("<b>no shard</b>");
+        page.setViewportSize(1440, 900);
+        screenshot("cluster");
+        Assertions.assertThat(visit.cutOff()).isEmpty();
+        Assertions.assertThat(visit.accessibilityViolations()).isEmpty();
+        Assertions.assertThat(
+                        page.request().get(server.url() + "/api/v1/actors/tree").text())
+                .contains("\"condition\":\"restarting\"", "<b>no shard</b>");
+        page.setViewportSize(390, 844);
+        assertFitsAPhone();
+        screenshot("cluster-phone");
+    }
+
+    @Test
+    void shouldKeepAVerdictInSightAndFilterEvents() {
+        long now = System.currentTimeMillis();
+        publishEvent(now - 5_000, "other", "disputed", 1L, "node-1/w2", 7L, "<i>results</i> differ", null);
+        for (long step = 0; step < 100; step++) {
+            publishEvent(now - 4_000 + step, "other", "audited", 1L, null, step, "", null);
+        }
+        signIn("/");
+        assertThat(page.locator("#events")).containsText("<i>results</i> differ");
+        assertThat(page.locator("#routine tbody tr").first()).containsText("99");
+
+        page.fill("[name=event_text]", "1/W2");
+        page.keyboard().press("Enter");
+        assertThat(page.locator("#events tbody tr")).hasCount(1);
+        assertThat(page.locator("#routine")).containsText("Nothing matches");
+        page.fill("[name=event_text]", "");
+        page.selectOption("[name=event_type]", "lost");
+        page.click("#event-filter button");
+        assertThat(page.locator("#events tbody")).containsText("signal 9");
+        page.reload();
+        assertThat(page.locator("[name=event_type]")).hasValue("lost");
+        assertThat(page.locator("#events tbody tr")).hasCount(1);
     }
 
     @Test
     void shouldShowCurvesAndRecoveriesAndStopTheRun() throws Exception {
         signIn("/ui/runs/" + run.job());
 
-        assertThat(page.locator("#chart-loss path.chart-line")).isVisible();
+        assertThat(page.locator("#chart-loss canvas")).isVisible();
         assertThat(page.locator("#chart-eval-cmmlu h2")).hasText("Score in cmmlu (acc)");
-        assertThat(page.locator("#chart-eval-cmmlu .chart-dot")).hasCount(2);
         page.locator("#chart-eval-cmmlu summary").click();
-        assertThat(page.locator("#chart-eval-cmmlu tbody tr").first()).containsText("0.3750");
+        assertThat(page.locator("#chart-eval-cmmlu tbody td")).hasText(new String[] {"100", "0.375", "50", "0.25"});
         assertThat(page.locator("#timeline")).containsText("recovered in 0.84 s");
         assertThat(page.locator("#tiles")).containsText("2.2300");
-        page.locator("#chart-loss figure svg").hover();
+        page.locator("#chart-loss .u-over").hover();
         assertThat(page.locator("#chart-loss .readout")).not().isEmpty();
         page.locator("#chart-loss summary").click();
         assertThat(page.locator("#chart-loss tbody tr").first()).containsText("120");
@@ -330,8 +388,7 @@ class DashboardBrowserTest {
 
         appendMetrics(run, 121);
         run.replyTo().tell(new RunUpdate.Progress(121, 200, 2.2, 2412, 2, 3, null));
-        assertThat(page.locator("#chart-loss tbody tr").first())
-                .containsText("121", new LocatorAssertions.ContainsTextOptions().setTimeout(MAX_UPDATE_LATENCY_MS));
+        assertThat(page.locator("#chart-loss tbody tr").first()).containsText("121");
         assertThat(page.locator("#chart-loss details")).hasAttribute("open", "");
 
         page.onDialog(Dialog::accept);

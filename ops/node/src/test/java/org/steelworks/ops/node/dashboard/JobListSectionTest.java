@@ -41,6 +41,7 @@ class JobListSectionTest {
 
     private static List<String> ids(List<JobView> all, Map<String, String> query) {
         return JobListSection.of(all, JobListSection.Options.of(new PageRequest(query))).rows().stream()
+                .flatMap(List::stream)
                 .map(job -> job.id().value())
                 .toList();
     }

@@ -9,8 +9,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.ops.node.status.Condition;
 import org.steelworks.ops.node.status.WorkerView;
-import org.steelworks.ops.platform.health.ActorView;
 
 class LanguageTest {
     @Test
@@ -37,7 +37,7 @@ class LanguageTest {
         for (WorkerView.State state : WorkerView.State.values()) {
             assertThat(words.badge(state)).contains("class=\"badge");
         }
-        for (ActorView.State state : ActorView.State.values()) {
+        for (Condition state : Condition.values()) {
             assertThat(words.badge(state)).contains("class=\"badge");
         }
     }

@@ -1,6 +1,5 @@
 package org.steelworks.ops.node.dashboard;
 
-import java.io.BufferedWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,11 +22,9 @@ import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.platform.machine.Processors;
 import org.steelworks.ops.platform.machine.SampleGpu;
 import org.steelworks.ops.run.curves.SampleSteps;
-import org.steelworks.ops.run.curves.StepMetrics;
-import org.steelworks.ops.run.curves.StepMetricsJson;
 
 /**
- * Simulates the status reports of 125 nodes with 8 workers each, and of a scheduler with 200 jobs. One worker is lost,
+ * Simulates the status reports of 128 nodes with 8 workers each, and of a scheduler with 200 jobs. One worker is restarting,
  * one actor is restarting, and the job {@link #STUCK_JOB} is stuck.
  */
 final class LargeCluster {
@@ -35,7 +32,7 @@ final class LargeCluster {
     /** The job that uses the first 512 workers. */
     static final String LARGEST_JOB = "pretrain-0101";
 
-    private static final int NODES = 125;
+    private static final int NODES = 128;
     private static final int WORKERS_PER_NODE = 8;
     private static final int JOBS = 200;
     private static final long HOUR_MS = 3_600_000;
@@ -82,13 +79,8 @@ final class LargeCluster {
     /** Writes the metrics of the largest run's first 40,000 steps. */
     void writeMetrics() throws IOException {
         Path run = Files.createDirectories(Path.of(dir, LARGEST_JOB));
-        try (BufferedWriter out = Files.newBufferedWriter(run.resolve("metrics.jsonl"))) {
-            for (int step = 1; step <= 40_000; step++) {
-                double loss = 2 + 8 * Math.exp(-step / 5_000.0) + 0.1 * Math.sin(step * 1.7);
-                StepMetrics metrics = SampleSteps.of(step, Map.of("loss", loss));
-                out.write(StepMetricsJson.object(metrics) + "\n");
-            }
-        }
+        SampleSteps.write(
+                run, 40_000, step -> Map.of("loss", 2 + 8 * Math.exp(-step / 5_000.0) + 0.1 * Math.sin(step * 1.7)));
     }
 
     /** Reports the resource usage of every node, stamped with the current time. */
@@ -188,9 +180,25 @@ final class LargeCluster {
     }
 
     private void reportActors(int node) {
+        for (int slot = 0; slot < WORKERS_PER_NODE; slot++) {
+            board.accept(new StatusBoard.ActorChanged(new ActorView(
+                    "/user/worker-supervisor/worker-" + slot,
+                    "worker slot",
+                    node(node),
+                    ActorView.State.RUNNING,
+                    0,
+                    0,
+                    now,
+                    null,
+                    0,
+                    0,
+                    0,
+                    null,
+                    0)));
+        }
         for (int i = 0; i < ROLES.length; i++) {
             String path = "/user/" + ROLES[i].replace(' ', '-');
-            boolean restarting = ROLES[i].equals("run coordinator") && node == 98;
+            boolean restarting = ROLES[i].equals("run coordinator") && node == 97;
             board.accept(new StatusBoard.ActorChanged(new ActorView(
                     path,
                     ROLES[i],
@@ -202,6 +210,8 @@ final class LargeCluster {
                     restarting ? "journal timed out" : null,
                     0,
                     0,
+                    0,
+                    path.endsWith("coordinator") ? "pretrain-0102" : null,
                     0)));
         }
     }

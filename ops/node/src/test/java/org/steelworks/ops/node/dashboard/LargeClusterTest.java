@@ -31,7 +31,7 @@ import org.steelworks.ops.node.http.RunningServer;
 import org.steelworks.ops.node.status.StatusBoard;
 
 /**
- * Tests the dashboard's size and usability in a real browser, with 1,000 workers, 1,250 actors and 200 jobs.
+ * Tests the dashboard's size and usability in a real browser, with 1,024 workers, 2,304 actors and 200 jobs.
  * {@code DashboardBrowserTest} tests the pages with a small cluster.
  */
 @Timeout(180)
@@ -143,7 +143,8 @@ class LargeClusterTest {
         assertThat(page.locator("*").count()).as("elements of %s", path).isLessThan(MAX_ELEMENTS);
         assertThat(((Number) page.evaluate("performance.getEntriesByType('navigation')[0].decodedBodySize")).intValue())
                 .isLessThan(MAX_BYTES);
-        for (Locator table : page.locator("main tbody:visible").all()) {
+        for (Locator table :
+                page.locator("main section:not(#actors) tbody:visible").all()) {
             assertThat(table.locator("tr").count()).isLessThanOrEqualTo(MAX_ROWS);
         }
         String name = path.replaceAll("\\W+", "-");
@@ -165,27 +166,31 @@ class LargeClusterTest {
     @Test
     void shouldListProblemsFirstAndLinkToTheOtherRows() {
         open("/");
-        assertThat(page.locator("#tiles")).containsText("959 / 1\u202f000");
+        assertThat(page.locator("#tiles")).containsText("959 / 1\u202f024");
         assertThat(row("workers", 0)).containsText("node-097/w3");
-        page.getByText("All 1\u202f000 workers").click();
+        page.getByText("All 1\u202f024 workers").click();
         page.waitForURL(server.url() + "/ui/cluster#workers");
 
         assertThat(row("workers", 0)).containsText("The worker process was killed (signal 9)");
-        assertThat(row("actors", 0)).containsText("journal timed out");
-        assertThat(page.locator("#workers .pages")).containsText("page 1 of 40, 1\u202f000 in all");
-        assertThat(page.locator("#actors .pages")).containsText("page 1 of 50, 1\u202f250 in all");
+        assertThat(row("actors", 0)).containsText("node-097");
+        assertThat(row("actors", 1)).containsText("journal timed out");
+        assertThat(row("actors", 3)).containsText("node-097/w3");
+        page.evaluate("scrollTo(0, 0)");
+        assertThat(row("actors", 3)).isInViewport();
+        assertThat(page.locator("#workers .pages")).containsText("page 1 of 41, 1\u202f024 in all");
+        assertThat(page.locator("#actors .pages")).containsText("page 1 of 6, 128 in all");
         page.locator("#members .pages a").click();
-        assertThat(page.locator("#members .pages")).containsText("page 2 of 5, 125 in all");
+        assertThat(page.locator("#members .pages")).containsText("page 2 of 6, 128 in all");
         assertThat(row("members", 0)).containsText("node-026");
         page.locator("#workers .pages a").click();
-        assertThat(page.locator("#workers .pages")).containsText("page 2 of 40");
-        assertThat(page.locator("#members .pages")).containsText("page 2 of 5");
+        assertThat(page.locator("#workers .pages")).containsText("page 2 of 41");
+        assertThat(page.locator("#members .pages")).containsText("page 2 of 6");
 
         page.fill("input[name=q]", "NODE-077");
         page.keyboard().press("Enter");
         assertThat(page.locator("#members tbody tr")).hasCount(1);
         assertThat(page.locator("#workers tbody tr")).hasCount(8);
-        assertThat(page.locator("#actors tbody tr")).hasCount(10);
+        assertThat(page.locator("#actors tbody tr")).hasCount(19);
 
         open("/?state=failed");
         assertThat(page.locator("#jobs tbody tr")).hasCount(10);
@@ -214,10 +219,10 @@ class LargeClusterTest {
         }
 
         cluster.reportWorkerLost(50, 5);
-        assertThat(page.locator(".contents")).containsText("2 to check", LONG_TIMEOUT);
+        assertThat(page.locator(".contents")).containsText("Workers 1\u202f024 ✕2 to check", LONG_TIMEOUT);
 
         cluster.step(98);
-        assertThat(page.locator(".contents")).not().containsText("2 to check", LONG_TIMEOUT);
+        assertThat(page.locator(".contents")).not().containsText("Workers 1\u202f024 ✕2 to check", LONG_TIMEOUT);
 
         assertThat(page.locator("#link.on"))
                 .isVisible(new LocatorAssertions.IsVisibleOptions().setTimeout(LONG_TIMEOUT_MS));

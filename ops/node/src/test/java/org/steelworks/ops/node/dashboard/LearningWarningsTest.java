@@ -16,6 +16,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.testkit.TestModels;
 import org.steelworks.ops.node.status.SampleCluster;
 import org.steelworks.ops.run.curves.SampleSteps;
+import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.files.Completions;
 import org.steelworks.ops.run.files.InitialModelCopy;
 import org.steelworks.ops.run.files.RunFolder;
@@ -54,10 +55,10 @@ class LearningWarningsTest {
                 Language.EN,
                 job,
                 cluster.snapshot(),
+                new ChartPanels.Run(job, new StepMetrics(0, Map.of()), List.of(), "", List.of()),
                 List.of(),
                 List.of(),
-                List.of(),
-                List.of(),
+                Map.of(),
                 PageRequest.EMPTY,
                 Completions.NONE,
                 new ForkCache().tree(job, cluster.snapshot()));

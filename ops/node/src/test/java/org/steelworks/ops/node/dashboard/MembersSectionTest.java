@@ -32,10 +32,12 @@ class MembersSectionTest {
                 List.of(
                         new EphemeralMachine("pod-a", 1, "id", GPU, 600),
                         new EphemeralMachine("pod-b", 2, "id", GPU, 600)),
-                ControlPlane.UNKNOWN);
+                ControlPlane.UNKNOWN,
+                Map.of());
 
-        List<String> rows = List.of(
-                ClusterPage.render(Language.EN, cluster, PageRequest.EMPTY).split("<tr"));
+        List<String> rows = List.of(ClusterPage.render(Language.EN, cluster, PageRequest.EMPTY)
+                .split("id=\"members\"")[1]
+                .split("<tr"));
 
         assertThat(rows)
                 .filteredOn(row -> row.contains("pod-a"))

@@ -4,19 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.GpuHealth;
 import org.steelworks.ops.platform.machine.SampleGpu;
 
 class NeedsAttentionTest {
-    @Test
-    void shouldNotFlagACoordinatorThatStoppedNormallyEvenAfterARestart() {
-        assertThat(NeedsAttention.actor(coordinator(ActorView.State.STOPPED))).isFalse();
-        assertThat(NeedsAttention.actor(coordinator(ActorView.State.FAILED))).isTrue();
-        assertThat(NeedsAttention.actor(coordinator(ActorView.State.RESTARTING)))
-                .isTrue();
-    }
-
     @Test
     void shouldFlagOnlyAbnormalGpus() {
         assertThat(List.of(SampleGpu.HEALTHY, gpu(null, null, null))).noneMatch(NeedsAttention::gpu);
@@ -30,9 +21,5 @@ class NeedsAttentionTest {
 
     private static GpuHealth gpu(List<GpuHealth.Throttle> throttling, Long uncorrected, List<GpuHealth.Xid> xids) {
         return new GpuHealth("GPU-5a", 0, 60, throttling, null, uncorrected, xids, null, null);
-    }
-
-    private static ActorView coordinator(ActorView.State state) {
-        return new ActorView("/user/run", "run coordinator", "n", state, 0, 1, 1, "journal timed out", 0, 9, 1);
     }
 }

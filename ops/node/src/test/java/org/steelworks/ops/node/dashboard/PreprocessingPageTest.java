@@ -14,6 +14,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.node.metrics.OperatorCounts;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.RunEvent;
+import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.files.Completions;
 
 class PreprocessingPageTest {
@@ -56,10 +57,10 @@ class PreprocessingPageTest {
                 Language.EN,
                 job(JobState.RUNNING, new JobView.Cleaning(1_250_000, 10_000_000, 4321, 4000, 3, 61.0)),
                 EMPTY_CLUSTER,
-                List.of(),
+                new ChartPanels.Run(null, new StepMetrics(0, Map.of()), List.of(), "", List.of()),
                 List.of(lost),
                 List.of(new OperatorCounts.Count("text_length_filter", 4321, 4000, 0, 2.0)),
-                List.of(),
+                Map.of(),
                 PageRequest.EMPTY,
                 Completions.NONE,
                 null);
@@ -79,10 +80,10 @@ class PreprocessingPageTest {
                 language,
                 job(JobState.SUCCEEDED, null),
                 EMPTY_CLUSTER,
+                new ChartPanels.Run(null, new StepMetrics(0, Map.of()), List.of(), "", List.of()),
                 List.of(),
                 List.of(),
-                List.of(),
-                List.of(),
+                Map.of(),
                 PageRequest.EMPTY,
                 Completions.NONE,
                 null);

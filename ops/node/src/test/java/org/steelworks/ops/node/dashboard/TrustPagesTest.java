@@ -19,6 +19,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.node.http.RunCurves;
 import org.steelworks.ops.node.status.SampleCluster;
 import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.files.Completions;
 
 class TrustPagesTest {
@@ -48,10 +49,10 @@ class TrustPagesTest {
                 Language.EN,
                 job,
                 cluster.snapshot(),
+                new ChartPanels.Run(job, new StepMetrics(0, Map.of()), List.of(), "", List.of()),
                 List.of(),
                 List.of(),
-                List.of(),
-                List.of(),
+                Map.of(),
                 PageRequest.EMPTY,
                 Completions.NONE,
                 new ForkCache().tree(job, cluster.snapshot()));
@@ -90,6 +91,21 @@ class TrustPagesTest {
         assertThat(JobListSection.of(cluster.snapshot().jobs(), new JobListSection.Options("doubtful", "", 1))
                         .totalRows())
                 .isEqualTo(2_000);
+    }
+
+    @Test
+    void shouldOfferTheSafeStepFirstAndDropADoubtThatWasLifted() {
+        cluster.find(WRONG, true).worker(WRONG, WorkerView.State.EXCLUDED);
+        cluster.job(SampleCluster.FINDER, JobState.SUCCEEDED, SPOILED);
+        assertThat(section(overview(), "attention"))
+                .contains("the steps after 20 may be wrong")
+                .containsPattern("class=\"main\"[^>]*>Compute again")
+                .containsPattern("class=\"minor\"[^>]*>Readmit");
+
+        cluster.job(SampleCluster.FINDER, JobState.SUCCEEDED, Trust.UNKNOWN);
+        assertThat(overview())
+                .contains("computed wrong results in the audit of step 60")
+                .doesNotContain("may be wrong");
     }
 
     @Test

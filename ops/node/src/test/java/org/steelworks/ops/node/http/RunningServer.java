@@ -201,6 +201,32 @@ public final class RunningServer implements AutoCloseable {
         return ((JobAnswer.Found) answer).job();
     }
 
+    /** Submits {@link #RECIPE} for one worker, and returns its simulated run, whose folder exists. */
+    public RunRequest start(String name, String group) throws Exception {
+        AskPattern.<JobScheduler.Command, JobAnswer>ask(
+                        scheduler,
+                        replyTo -> new JobScheduler.Submit(
+                                null,
+                                RECIPE + "cluster: {workers: {max: 1}}\n",
+                                "recipe",
+                                folder.toString(),
+                                null,
+                                name,
+                                0,
+                                null,
+                                null,
+                                group,
+                                0,
+                                replyTo),
+                        Duration.ofSeconds(20),
+                        kit.system().scheduler())
+                .toCompletableFuture()
+                .get(20, TimeUnit.SECONDS);
+        RunRequest run = nextRun();
+        Files.createDirectories(run.dir());
+        return run;
+    }
+
     /** Stops the scheduler, to simulate the loss of its machine. */
     public void stopScheduler() {
         kit.stop(scheduler, Duration.ofSeconds(20));

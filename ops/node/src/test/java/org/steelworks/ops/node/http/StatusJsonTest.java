@@ -96,8 +96,8 @@ class StatusJsonTest {
                     new WorkerView("w2", "b", 0, "cpu", null, WorkerView.State.STARTING, 0, 0, 0, null, 0, 0, null)),
             List.of(FULL_JOB, MINIMAL_JOB),
             List.of(
-                    new ActorView("/x", "feed", "a", ActorView.State.RUNNING, 1, 2, 3, "failed", 4, 5, 6),
-                    new ActorView("/y", "feed", "b", ActorView.State.RUNNING, 0, 0, 0, null, 0, 0, 0)),
+                    new ActorView("/x", "feed", "a", ActorView.State.RUNNING, 1, 2, 3, "failed", 4, 5, 6, null, 0),
+                    new ActorView("/y", "feed", "b", ActorView.State.RUNNING, 0, 0, 0, null, 0, 0, 0, null, 0)),
             List.of(),
             List.of(node("a", 0.5), node("b", 1.0), node("c", null)),
             Map.of(),

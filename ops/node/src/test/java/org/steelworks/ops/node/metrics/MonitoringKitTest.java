@@ -99,7 +99,8 @@ class MonitoringKitTest {
                 List.of(new WorkerView(
                         "n1/w0", "n1", 1, "cpu:0", JOB, WorkerView.State.RUNNING, 7, 3, 0, null, 1, 1, null)),
                 List.of(job),
-                List.of(new ActorView("/user/a", "feeder", "n1", ActorView.State.RUNNING, 5, 1, 1, null, 0, 0, 0)),
+                List.of(new ActorView(
+                        "/user/a", "feeder", "n1", ActorView.State.RUNNING, 5, 1, 1, null, 0, 0, 0, null, 0)),
                 List.of(),
                 List.of(node),
                 Map.of(JOB, saved),

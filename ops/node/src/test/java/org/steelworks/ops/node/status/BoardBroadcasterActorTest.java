@@ -99,7 +99,7 @@ class BoardBroadcasterActorTest {
         kit.serializationTestKit()
                 .verifySerialization(
                         new StatusBoard.ActorChanged(new ActorView(
-                                "/a", "feeder", "n", ActorView.State.BUSY, 3, 1, 9, "why", 1_500, 7, 0.25)),
+                                "/a", "feeder", "n", ActorView.State.BUSY, 3, 1, 9, "why", 1_500, 7, 0.25, null, 0)),
                         true);
     }
 }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.status;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,6 +27,13 @@ public final class SampleCluster {
     private final DeviceRecord devices = new DeviceRecord();
     private final Map<String, JobView> jobs = new LinkedHashMap<>();
     private final Map<String, WorkerView> workers = new TreeMap<>();
+
+    private Path jobsFolder = Path.of("/runs");
+
+    public SampleCluster in(Path folder) {
+        jobsFolder = folder;
+        return this;
+    }
 
     public static Trust spoiledBy(String device) {
         return new Trust(
@@ -93,7 +101,7 @@ public final class SampleCluster {
                 null,
                 1,
                 1,
-                "/runs/" + id,
+                jobsFolder.resolve(id).toString(),
                 startMs,
                 startMs,
                 null,

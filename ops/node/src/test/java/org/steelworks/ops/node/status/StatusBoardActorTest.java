@@ -127,8 +127,8 @@ class StatusBoardActorTest {
         board.tell(new StatusBoard.MembersChanged(new ClusterView(List.of(control, other))));
         board.tell(new StatusBoard.WorkerChanged(worker("node-1/w0", WorkerView.State.IDLE)));
         for (String node : List.of("node-1", "node-2")) {
-            board.tell(new StatusBoard.ActorChanged(
-                    new ActorView("/user/a", "feeder", node, ActorView.State.RUNNING, 0, 0, 1, null, 0, 0, 0)));
+            board.tell(new StatusBoard.ActorChanged(new ActorView(
+                    "/user/a", "feeder", node, ActorView.State.RUNNING, 0, 0, 1, null, 0, 0, 0, null, 0)));
         }
 
         board.tell(new StatusBoard.MembersChanged(new ClusterView(List.of(control))));
@@ -196,7 +196,7 @@ class StatusBoardActorTest {
 
     @Test
     void shouldTakeMembershipAndGenerationOfWorkersFromTheirJob() throws Exception {
-        long[] reportedGenerations = {2, 2, 2, 0};
+        long[] reportedGenerations = {2, 2, 2, 0, 6};
         for (int i = 0; i < reportedGenerations.length; i++) {
             board.tell(new StatusBoard.WorkerChanged(new WorkerView(
                     "gpu-" + i + "/w0",
@@ -241,7 +241,35 @@ class StatusBoardActorTest {
         assertThat(snapshot().workers())
                 .map(worker -> worker.state() + " " + worker.generation() + " " + worker.step() + " " + worker.device())
                 .containsExactly(
-                        "RUNNING 5 40 cuda:0", "RUNNING 5 40 cuda:0", "LOST 0 0 cpu:0", "CATCHING_UP 0 0 cpu:0");
+                        "RUNNING 5 40 cuda:0",
+                        "RUNNING 5 40 cuda:0",
+                        "LOST 0 0 cpu:0",
+                        "CATCHING_UP 0 0 cpu:0",
+                        "CATCHING_UP 0 0 cpu:0");
+    }
+
+    @Test
+    void shouldCallAWorkerRestartingWhileItsNodeAnswers() throws Exception {
+        board.tell(new StatusBoard.WorkerChanged(worker("node-1/w0", WorkerView.State.LOST)));
+        assertThat(snapshot().workers()).extracting(WorkerView::state).containsExactly(WorkerView.State.RESTARTING);
+
+        board.tell(new StatusBoard.MembersChanged(new ClusterView(
+                List.of(new ClusterView.Member("pekko://steel@127.0.0.1:1", "node-1", List.of("gpu"), "up", false)))));
+        assertThat(snapshot().workers()).extracting(WorkerView::state).containsExactly(WorkerView.State.LOST);
+    }
+
+    @Test
+    void shouldKeepAVerdictWhateverTheNumberOfRoutineEvents() throws Exception {
+        for (long i = 0; i < 2_000; i++) {
+            board.tell(new StatusBoard.RunHappened(
+                    new RunEvent(i, "j", i == 0 ? "faulty" : "audited", 1L, null, i, Reason.NONE, null)));
+        }
+
+        assertThat(snapshot().events())
+                .hasSize(501)
+                .last()
+                .extracting(RunEvent::type)
+                .isEqualTo("faulty");
     }
 
     @Test

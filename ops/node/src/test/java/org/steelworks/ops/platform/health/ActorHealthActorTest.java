@@ -3,6 +3,7 @@ package org.steelworks.ops.platform.health;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.health.ActorHealth;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.ops.node.status.ActorHealthReporter;
 import org.steelworks.ops.node.status.ClusterStateSource;
@@ -37,7 +39,6 @@ class ActorHealthActorTest {
     void start() {
         kit = ActorKits.create();
         source = StatusBoard.source(kit.spawn(StatusBoard.create(Clock.systemUTC(), "node-1", dir)), kit.system());
-        ActorHealth health = new ActorHealth("node-1", Clock.systemUTC());
         Behavior<String> behavior = Behaviors.receiveMessage(message -> {
             if (message.equals("fail")) {
                 throw new IllegalStateException("no more steel");
@@ -48,11 +49,11 @@ class ActorHealthActorTest {
             return message.equals("end") ? Behaviors.stopped() : Behaviors.same();
         });
         actor = kit.spawn(
-                Behaviors.supervise(health.monitored(String.class, "smelter", behavior))
+                Behaviors.supervise(ActorHealth.monitored("smelter", behavior))
                         .onFailure(SupervisorStrategy.restart().withLimit(2, Duration.ofHours(1))),
                 "smelter",
                 ActorHealth.props());
-        kit.spawn(ActorHealthReporter.create(health));
+        kit.spawn(ActorHealthReporter.create("node-1"));
     }
 
     @AfterEach
@@ -100,6 +101,29 @@ class ActorHealthActorTest {
 
         unblockActor.countDown();
         awaitView(view -> view.state() == ActorView.State.RUNNING && view.mailbox() == 0);
+    }
+
+    @Test
+    void shouldKeepReportingHowLongOneMessageTakes() {
+        actor.tell("hold");
+
+        assertThat(awaitView(view -> view.handlingMs() >= 3_000).mailbox()).isZero();
+    }
+
+    @Test
+    void shouldGiveAChildTheJobOfItsParentAndReportAFailureAtItsStart() {
+        Behavior<String> child = Behaviors.setup(context -> {
+            throw new IOException("no ore");
+        });
+        kit.spawn(ActorHealth.monitored("job run", "sft-0007", Behaviors.<String>setup(context -> {
+            context.spawn(ActorHealth.monitored("feeder", child), "feeder");
+            return Behaviors.ignore();
+        })));
+
+        await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> assertThat(
+                        source.snapshot().toCompletableFuture().get().actors())
+                .map(view -> view.role() + " " + view.job() + " " + view.state() + " " + view.lastFailure())
+                .contains("feeder sft-0007 FAILED java.io.IOException: no ore"));
     }
 
     @Test

@@ -13,6 +13,8 @@ package org.steelworks.ops.platform.health;
  * @param oldestMs the age of the oldest queued message
  * @param handled the number of handled messages
  * @param busySeconds the total time spent handling them
+ * @param job the job that it works for, or null
+ * @param handlingMs how long its current message has taken so far, or 0 between messages
  */
 public record ActorView(
         String path,
@@ -25,8 +27,15 @@ public record ActorView(
         String lastFailure,
         long oldestMs,
         long handled,
-        double busySeconds)
+        double busySeconds,
+        String job,
+        long handlingMs)
         implements StatusMessage {
+
+    /** The longer of the times that its current message has taken, and that its next message has waited. */
+    public long delayMs() {
+        return Math.max(handlingMs, oldestMs);
+    }
 
     public enum State {
         RUNNING,

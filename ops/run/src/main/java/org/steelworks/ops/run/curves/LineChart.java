@@ -4,11 +4,9 @@ import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.IntStream;
 
 /**
- * Renders curves over training steps as an SVG line chart. Non-finite values leave gaps. Colours come from CSS classes
- * ({@code chart-line}, {@code chart-grid}, {@code chart-axis}, {@code chart-mark}), which {@link #standalone} embeds.
+ * Renders curves over training steps as an SVG file. Non-finite values leave gaps.
  */
 public final class LineChart {
     private static final int WIDTH = 640;
@@ -21,7 +19,7 @@ public final class LineChart {
     /** A curve with at most this many points also gets a dot at each point. */
     private static final int MAX_DOTTED_POINTS = 40;
 
-    /** Curve colours in a standalone file. Web pages define them as the classes {@code series-0} and so on. */
+    /** The colour of each curve. */
     private static final List<String> COLOURS =
             List.of("#1f5fbf", "#c2410c", "#0d7045", "#9333ea", "#b8860b", "#0e7490", "#be185d", "#475569");
 
@@ -38,38 +36,22 @@ public final class LineChart {
         public Curve {
             points = List.copyOf(points);
         }
-
-        /** Returns at most {@code limit} evenly spaced points, including the first and the last. */
-        public Curve thinned(int limit) {
-            return points.size() <= limit
-                    ? this
-                    : new Curve(
-                            title,
-                            IntStream.range(0, limit)
-                                    .mapToObj(i -> points.get(i * (points.size() - 1) / (limit - 1)))
-                                    .toList());
-        }
     }
-
-    /** A vertical line at a step, such as a recovery. */
-    public record Mark(long step, String label) {}
 
     private final String title;
     private final List<Curve> curves;
-    private final List<Mark> marks;
     private final long firstStep;
     private final long lastStep;
     private final Axis axis;
 
-    public LineChart(Curve curve, List<Mark> marks) {
-        this(curve.title(), List.of(curve), marks);
+    public LineChart(Curve curve) {
+        this(curve.title(), List.of(curve));
     }
 
     /** @param curves at most {@link #MAX_CURVES}; the first one is drawn on top */
-    public LineChart(String title, List<Curve> curves, List<Mark> marks) {
+    public LineChart(String title, List<Curve> curves) {
         this.title = title;
         this.curves = List.copyOf(curves);
-        this.marks = List.copyOf(marks);
         List<Point> points =
                 curves.stream().flatMap(curve -> curve.points().stream()).toList();
         this.firstStep = points.stream().mapToLong(Point::step).min().orElse(0);
@@ -130,14 +112,6 @@ public final class LineChart {
         return HEIGHT - BOTTOM - (value - axis.low()) / (axis.high() - axis.low()) * (HEIGHT - TOP - BOTTOM);
     }
 
-    /** Returns SVG to embed in a page, which supplies the colours. */
-    public String svg() {
-        StringBuilder out = new StringBuilder();
-        open(out, HEIGHT);
-        body(out);
-        return out.append("</svg>").toString();
-    }
-
     /** Returns a complete SVG file with colours and a white background. Several curves get a legend. */
     public String standalone() {
         StringBuilder out = new StringBuilder("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
@@ -146,8 +120,7 @@ public final class LineChart {
         open(out, height);
         out.append(
                         "<style>.chart-line{fill:none;stroke:#1f5fbf;stroke-width:1.6}.chart-dot{fill:#1f5fbf}.chart-grid{stroke:#dfe3ea}")
-                .append(
-                        ".chart-axis{fill:#4a5568;font:11px sans-serif}.chart-mark{stroke:#c2410c;stroke-dasharray:3 3}")
+                .append(".chart-axis{fill:#4a5568;font:11px sans-serif}")
                 .append("</style><rect width=\"")
                 .append(WIDTH)
                 .append("\" height=\"")
@@ -170,14 +143,6 @@ public final class LineChart {
                 .append(WIDTH)
                 .append(' ')
                 .append(height)
-                .append("\" data-left=\"")
-                .append(LEFT)
-                .append("\" data-right=\"")
-                .append(WIDTH - RIGHT)
-                .append("\" data-first=\"")
-                .append(firstStep)
-                .append("\" data-last=\"")
-                .append(lastStep)
                 .append("\"><title>")
                 .append(escape(title))
                 .append("</title>");
@@ -190,11 +155,6 @@ public final class LineChart {
         }
         for (long step : stepTicks()) {
             label(out, "middle", x(step), HEIGHT - 10, Long.toString(step));
-        }
-        for (Mark mark : marks) {
-            if (mark.step() >= firstStep && mark.step() <= lastStep) {
-                line(out, "chart-mark", x(mark.step()), TOP, x(mark.step()), HEIGHT - BOTTOM);
-            }
         }
         for (int i = curves.size() - 1; i >= 0; i--) {
             curve(out, curves.get(i), curves.size() > 1 ? " series-" + i : "");
@@ -260,7 +220,7 @@ public final class LineChart {
         out.append(escape(text)).append("</text>");
     }
 
-    /** Formats a coordinate with one decimal. {@link String#format} would take most of a page's rendering time. */
+    /** Formats a coordinate with one decimal. {@link String#format} is much slower. */
     private static String number(double value) {
         return BigDecimal.valueOf(Math.round(value * 10), 1).toString();
     }

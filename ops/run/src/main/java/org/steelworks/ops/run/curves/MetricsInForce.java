@@ -7,16 +7,11 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Reads every line of {@code metrics.jsonl} that no rollback has superseded, in bounded memory. Blocks on disk I/O. */
 public final class MetricsInForce {
-    /** For each offset at which the steps go back, the lowest step from there on. */
-    private final NavigableMap<Long, Long> rewinds = new TreeMap<>();
-
+    private final Rewinds rewinds = new Rewinds();
     private final Path file;
     private final long afterStep;
     private final long end;
@@ -36,8 +31,7 @@ public final class MetricsInForce {
 
     private void note(long step, long offset) {
         if (step <= previousStep) {
-            rewinds.values().removeIf(earlier -> earlier >= step);
-            rewinds.put(offset, step);
+            rewinds.add(offset, step);
         }
         previousStep = step;
     }
@@ -62,10 +56,10 @@ public final class MetricsInForce {
     }
 
     private Stream<StepMetrics> inForce(String line) {
-        Map.Entry<Long, Long> rewind = rewinds.higherEntry(position);
+        long offset = position;
         position += line.length() + 1;
         return StepMetricsJson.tryParse(line)
-                .filter(step -> step.step() > afterStep && (rewind == null || step.step() < rewind.getValue()))
+                .filter(step -> step.step() > afterStep && rewinds.isInForce(offset, step.step()))
                 .stream();
     }
 }

@@ -84,12 +84,20 @@ public final class MetricsTail {
                 onTruncated.run();
             }
             if (channel.size() > position) {
-                read(channel, consumer);
+                read(channel, Long.MAX_VALUE, consumer);
             }
         }
     }
 
-    private void read(FileChannel channel, LineConsumer consumer) throws IOException {
+    /** Delivers the lines that begin in a range of offsets. */
+    void readRange(long start, long end, LineConsumer consumer) throws IOException {
+        position = start;
+        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+            read(channel, end, consumer);
+        }
+    }
+
+    private void read(FileChannel channel, long limit, LineConsumer consumer) throws IOException {
         ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
         while (channel.read(buffer, position + buffer.position()) > 0) {
             // The file is ASCII. Searching a string is vectorized, unlike a loop over bytes.
@@ -98,7 +106,7 @@ public final class MetricsTail {
             for (int end = text.indexOf('\n'); end >= 0; end = text.indexOf('\n', from)) {
                 String line = text.substring(from, end);
                 long next = position + line.length() + 1;
-                if (finalLinesOnly && awaitsValidation(line) && next == channel.size()) {
+                if (position >= limit || (finalLinesOnly && awaitsValidation(line) && next == channel.size())) {
                     return;
                 }
                 deliver(line, consumer);

@@ -5,11 +5,12 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 
-/** Redraws a run's plots at intervals, and saves the bookmark with which its page loads quickly. */
+/** Redraws a run's plots at intervals, and saves the bookmarks with which its curves load quickly. */
 final class PlotSink implements MetricSink {
     private static final long INTERVAL_MS = 10_000;
 
     private final MetricsHistory history;
+    private final MetricsIndex index;
     private final Path folder;
     private final Clock clock;
     private StepMetrics lastPlotted;
@@ -17,6 +18,7 @@ final class PlotSink implements MetricSink {
 
     PlotSink(Path metrics, Path folder, Clock clock) {
         this.history = new MetricsHistory(metrics);
+        this.index = new MetricsIndex(metrics);
         this.folder = folder;
         this.clock = clock;
     }
@@ -36,6 +38,8 @@ final class PlotSink implements MetricSink {
     private void plot() throws IOException {
         history.refresh();
         history.saveBookmark();
+        index.refresh();
+        index.saveBookmark();
         List<StepMetrics> points = history.points();
         if (points.isEmpty()) {
             return;

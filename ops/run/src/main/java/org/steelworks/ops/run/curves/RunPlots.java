@@ -34,6 +34,6 @@ public final class RunPlots {
      */
     public static void write(Path folder, String name, LineChart.Curve curve) throws IOException {
         Files.createDirectories(folder);
-        Disk.replace(folder.resolve(name + ".svg"), new LineChart(curve, List.of()).standalone());
+        Disk.replace(folder.resolve(name + ".svg"), new LineChart(curve).standalone());
     }
 }

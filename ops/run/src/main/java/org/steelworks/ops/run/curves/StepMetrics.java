@@ -17,7 +17,8 @@ public record StepMetrics(long step, Map<String, Double> values) {
     /** Lines omit these values. */
     private static final Map<String, Double> DEFAULTS = Map.of(MetricNames.DATA_WAIT, 0.0, JsonLinesFile.CHAPTER, 1.0);
 
-    private static final Map<String, String> MEASURED_BEFORE = Map.of(
+    /** For each value that was measured before its step, the metric that it belongs to. */
+    static final Map<String, String> MEASURED_BEFORE = Map.of(
             StepMetricsJson.VALIDATION_LOSS_BEFORE, StepMetricsJson.VALIDATION_LOSS,
             StepMetricsJson.VALIDATION_REWARD_BEFORE, StepMetricsJson.VALIDATION_REWARD);
 
@@ -32,7 +33,12 @@ public record StepMetrics(long step, Map<String, Double> values) {
     /** Returns a value, or NaN if it is unknown. */
     public double value(String name) {
         Double value = values.get(name);
-        return value != null ? value : DEFAULTS.getOrDefault(name, Double.NaN);
+        return value != null ? value : defaultOf(name);
+    }
+
+    /** The value of a metric in a line that omits it, or NaN. */
+    static double defaultOf(String name) {
+        return DEFAULTS.getOrDefault(name, Double.NaN);
     }
 
     public long chapter() {

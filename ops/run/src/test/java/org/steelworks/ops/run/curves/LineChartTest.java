@@ -15,6 +15,6 @@ class LineChartTest {
 
         LineChart.Curve curve = new LineChart.Curve(
                 "rate", List.of(new LineChart.Point(1, rate), new LineChart.Point(2, Math.nextDown(rate))));
-        assertThat(new LineChart(curve, List.of()).svg()).hasSizeLessThan(5000);
+        assertThat(new LineChart(curve).standalone()).hasSizeLessThan(5000);
     }
 }

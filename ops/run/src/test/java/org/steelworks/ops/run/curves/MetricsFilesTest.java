@@ -257,9 +257,8 @@ class MetricsFilesTest {
     @Test
     void shouldLeaveGapsWhereAValueIsNotFinite() {
         StepMetrics gap = SampleSteps.of(2, Map.of("loss", Double.NaN));
-        String svg = new LineChart(
-                        new LineChart.Curve("t", StepMetrics.series(List.of(step(1), gap, step(3)), "loss")), List.of())
-                .svg();
+        String svg = new LineChart(new LineChart.Curve("t", StepMetrics.series(List.of(step(1), gap, step(3)), "loss")))
+                .standalone();
 
         assertThat(svg).containsPattern("d=\"M[0-9. ]+M[0-9. ]+\"");
     }

@@ -1,11 +1,14 @@
 package org.steelworks.ops.run.curves;
 
+import java.io.BufferedWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Clock;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.IntFunction;
 
 /** Builds the metrics of steps for tests. */
 public final class SampleSteps {
@@ -27,6 +30,20 @@ public final class SampleSteps {
 
         values.putAll(given);
         return new StepMetrics(step, values);
+    }
+
+    /** Writes the steps from 1 to {@code steps} as a run's {@code metrics.jsonl}. */
+    public static void write(Path run, int steps, IntFunction<Map<String, Double>> given) throws IOException {
+        try (BufferedWriter out = Files.newBufferedWriter(run.resolve("metrics.jsonl"))) {
+            for (int step = 1; step <= steps; step++) {
+                out.write(StepMetricsJson.object(of(step, given.apply(step))) + "\n");
+            }
+        }
+    }
+
+    /** Saves the bookmarks that a run saves while it trains. */
+    public static void saveBookmarks(Path run) throws IOException {
+        new PlotSink(run.resolve("metrics.jsonl"), run.resolve("plots"), Clock.systemUTC()).finish();
     }
 
     /** Appends such a step to a run's {@code metrics.jsonl}. */

@@ -1,0 +1,82 @@
+package org.steelworks.ops.node.dashboard;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.device.Trust;
+import org.steelworks.core.html.Html;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.run.machine.AuditRecord;
+import org.steelworks.ops.run.files.AuditFile;
+
+/** A run's checkpoints, newest first, each with its trust, its download and the command that forks it. */
+record CheckpointsSection(Html html, Words words) {
+    private static final String ID = "checkpoints";
+    private static final int ROWS = 10;
+
+    /**
+     * Blocks on disk I/O.
+     *
+     * @param recipe the values of the job's recipe
+     */
+    void render(JobView job, Map<String, String> recipe, PageRequest request) {
+        Sections sections = new Sections(html, words);
+        sections.open(ID, words.translate("checkpoints.title"));
+        Path run = Path.of(job.dir());
+        String configured = recipe.getOrDefault("checkpoint.dir", "null");
+        Path folder = run.resolve(configured.equals("null") ? CheckpointLocation.FOLDER : configured)
+                .normalize();
+        try {
+            List<Long> steps = Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)
+                    ? List.copyOf(new CheckpointCatalog(new DirectoryStore(folder))
+                            .publishedSteps()
+                            .descendingSet())
+                    : List.of();
+            Page<Long> page = Page.of(steps, request.page(ID), ROWS);
+            table(job, page.rows(), AuditFile.read(run), folder.startsWith(run));
+            sections.renderPagination(page, ID, ID, request);
+        } catch (IOException e) {
+            html.element("p", e.getMessage(), "class", "reason bad");
+        }
+        html.close("section");
+    }
+
+    /** @param downloadable a download reads only the job's folder */
+    private void table(JobView job, List<Long> steps, AuditRecord audits, boolean downloadable) {
+        Table table = new Table(
+                html,
+                words.translate("checkpoints.title"),
+                List.of(
+                        "#" + words.translate("col.step"),
+                        words.translate("checkpoints.trust"),
+                        "!" + words.translate("col.reason"),
+                        words.translate("checkpoints.model"),
+                        words.translate("checkpoints.fork")),
+                words.translate("checkpoints.none"));
+        for (long step : steps) {
+            // The scheduler may learn of a faulty device before the run's own record does.
+            Trust trust = job.isDoubtful() && step > job.trust().lastGoodStep() ? job.trust() : audits.trustAt(step);
+            String url = "/ui/runs/" + job.id() + "/download?step=" + step;
+            table.row(
+                    Long.toString(step),
+                    "#" + Words.count(step),
+                    words.badge(trust.state()),
+                    words.reason(trust.reason()),
+                    downloadable
+                            ? new Html()
+                                    .element("a", words.translate("checkpoints.download"), "href", url)
+                                    .toString()
+                            : "–",
+                    new Html()
+                            .element("code", "steel fork " + job.id() + " --at " + step, "class", "command")
+                            .toString());
+        }
+        table.end();
+    }
+}

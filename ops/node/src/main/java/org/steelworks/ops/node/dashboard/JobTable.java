@@ -1,0 +1,194 @@
+package org.steelworks.ops.node.dashboard;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.steelworks.core.html.Html;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.job.LeadingMetric;
+import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.run.curves.MetricNames;
+
+/** Renders jobs as a table. A sweep is one row, which opens. */
+record JobTable(Html html, Words words, ClusterSnapshot snapshot) {
+    /** Renders one page of the jobs that match the filter, with pagination links. */
+    void jobs(PageRequest request) {
+        Sections sections = new Sections(html, words);
+        Page<List<JobView>> page = JobListSection.of(snapshot.jobs(), JobListSection.Options.of(request));
+        sections.open("jobs", words.translate("jobs.title"));
+        Table table = open(words.translate(snapshot.jobs().isEmpty() ? "jobs.none" : "jobs.none_such"));
+        for (List<JobView> row : page.rows()) {
+            if (row.size() == 1) {
+                addJob(table, row.get(0), false);
+            } else {
+                addSweep(table, row, request);
+            }
+        }
+        table.end();
+        sections.renderPagination(page, JobListSection.PAGE, "jobs", request);
+        html.close("section");
+    }
+
+    /** Renders the jobs that a pipeline has created for its stages so far. */
+    void stages(JobView pipeline) {
+        Path dir = Path.of(pipeline.dir());
+        new Sections(html, words).open("stages", words.translate("stages.title"));
+        Table table = open(words.translate("stages.none"));
+        snapshot.jobs().stream()
+                .filter(job -> dir.equals(Path.of(job.dir()).getParent()))
+                .forEach(job -> addJob(table, job, false));
+        table.end();
+        html.close("section");
+    }
+
+    private Table open(String emptyText) {
+        return new Table(
+                html,
+                words.translate("jobs.caption"),
+                List.of(
+                        words.translate("col.job"),
+                        words.translate("col.state"),
+                        "!" + words.translate("col.reason"),
+                        words.translate("col.done"),
+                        "#" + words.translate("col.left"),
+                        "#" + words.translate("col.metric"),
+                        "#" + words.translate("col.rate"),
+                        "#" + words.translate("col.workers"),
+                        "#" + words.translate("col.priority"),
+                        words.translate("col.changed")),
+                emptyText);
+    }
+
+    private void addJob(Table table, JobView job, boolean inSweep) {
+        table.row(
+                job.id().value(),
+                heading(job, inSweep),
+                words.badge(job, snapshot),
+                words.cause(job)
+                        + (Action.canRepair(job)
+                                ? "<div>" + Action.resume(job, words).toHtml() + "</div>"
+                                : ""),
+                progressBar(job.step(), job.steps()),
+                "#" + Sections.timeLeft(snapshot, job),
+                "#" + leadingMetric(job),
+                "#" + Words.number(snapshot.isStalled(job) ? null : job.tokensPerSecond(), 0),
+                "#" + job.workers(),
+                "#" + job.priority(),
+                words.age(job.changedMs()));
+    }
+
+    /** The name has the first line. The id, the owner and the group have the second. */
+    private String heading(JobView job, boolean inSweep) {
+        String name = inSweep && job.name().startsWith(job.group() + " ")
+                ? job.name().substring(job.group().length() + 1)
+                : job.name();
+        Html cell = new Html().open("div", "class", inSweep ? "job depth-1" : "job");
+        cell.element("a", name, "href", "/ui/runs/" + job.id(), "title", job.name());
+        List<String> details = new ArrayList<>();
+        if (!job.name().equals(job.id().value())) {
+            details.add(Sections.text(job.id().value()));
+        }
+        if (job.owner() != null && !inSweep) {
+            details.add(Sections.text(job.owner().name()));
+        }
+        if (job.group() != null && !inSweep) {
+            details.add(groupLink(job, words.translate("group.link")));
+        }
+        return cell.open("div", "class", "sub")
+                .raw(String.join(" · ", details))
+                .close("div")
+                .close("div")
+                .toString();
+    }
+
+    private static String groupLink(JobView member, String text) {
+        return new Html().element("a", text, "href", GroupPage.path(member)).toString();
+    }
+
+    private void addSweep(Table table, List<JobView> jobs, PageRequest request) {
+        JobView oldest =
+                Collections.min(jobs, Comparator.comparing(job -> job.id().value()));
+        String key = "group-" + oldest.id();
+        Map<String, Long> badges = jobs.stream()
+                .collect(Collectors.groupingBy(
+                        job -> words.badge(job, snapshot), LinkedHashMap::new, Collectors.counting()));
+        List<JobView> active = jobs.stream()
+                .filter(job -> job.state().active() && !snapshot.isStalled(job))
+                .toList();
+        String owner = oldest.owner() == null
+                ? ""
+                : " · " + Sections.text(oldest.owner().name());
+        table.row(
+                key,
+                new Html()
+                        .open("div", "class", "job", "title", oldest.group())
+                        .raw(Sections.toggle(request, key, "jobs", Sections.text(oldest.group())))
+                        .open("div", "class", "sub")
+                        .raw(groupLink(oldest, words.translate("group.size", Words.count(jobs.size()))) + owner)
+                        .close("div")
+                        .close("div")
+                        .toString(),
+                badges.entrySet().stream()
+                        .map(badge -> "<div>" + Words.count(badge.getValue()) + " × " + badge.getKey() + "</div>")
+                        .collect(Collectors.joining()),
+                "",
+                progressBar(
+                        jobs.stream().mapToLong(JobView::step).sum(),
+                        jobs.stream().mapToLong(JobView::steps).sum()),
+                "#–",
+                "#–",
+                "#"
+                        + Words.number(
+                                active.stream()
+                                        .map(JobView::tokensPerSecond)
+                                        .filter(Objects::nonNull)
+                                        .reduce(Double::sum)
+                                        .orElse(null),
+                                0),
+                "#" + jobs.stream().mapToInt(JobView::workers).sum(),
+                "#" + jobs.stream().mapToInt(JobView::priority).max().orElseThrow(),
+                words.age(jobs.stream().mapToLong(JobView::changedMs).max().orElseThrow()));
+        if (request.isOpen(key)) {
+            jobs.stream().limit(Page.ROWS).forEach(job -> addJob(table, job, true));
+            if (jobs.size() > Page.ROWS) {
+                table.note(groupLink(oldest, words.translate("group.all", Words.count(jobs.size()))));
+            }
+        }
+    }
+
+    private String leadingMetric(JobView job) {
+        if (job.loss() == null) {
+            return "–";
+        }
+        LeadingMetric metric =
+                Objects.requireNonNullElse(job.leading(), new LeadingMetric(MetricNames.LOSS, job.loss()));
+        return Words.number(metric.value(), 4) + new Html().element("div", words.metric(metric.name()), "class", "sub");
+    }
+
+    private static String progressBar(long step, long steps) {
+        if (steps == 0) {
+            return "–";
+        }
+        String label = Words.count(step) + " / " + Words.count(steps);
+        return new Html()
+                .open("span", "class", "done")
+                .element(
+                        "progress",
+                        label,
+                        "max",
+                        Long.toString(steps),
+                        "value",
+                        Long.toString(Math.min(step, steps)),
+                        "aria-label",
+                        label)
+                .element("span", label)
+                .close("span")
+                .toString();
+    }
+}
