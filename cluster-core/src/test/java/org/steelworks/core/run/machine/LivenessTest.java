@@ -15,7 +15,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.Liveness.WorkerFailure;
 
-/** The limits come from docs/reference/timeouts.md. */
+/** The limits come from docs/internals/liveness.md. */
 class LivenessTest {
     private static final long MS = 1_000_000;
     private static final long TICK_NS = 100 * MS;

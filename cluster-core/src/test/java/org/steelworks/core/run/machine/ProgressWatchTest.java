@@ -19,7 +19,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.RunNotice.Type;
 import org.steelworks.core.step.StepMachine;
 
-/** The limits and events come from docs/reference/timeouts.md. */
+/** The limits and events come from docs/internals/liveness.md. */
 class ProgressWatchTest extends TrainingFixture {
     private static final Reason STEP_7_LATE = ReasonCode.STEP_LATE.of(7);
 

@@ -14,7 +14,7 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.progress.Activity;
 import org.steelworks.core.progress.Progress;
 
-/** The limits come from docs/reference/timeouts.md. */
+/** The limits come from docs/internals/liveness.md. */
 class StallDetectorTest {
     private static final long MS = 1_000_000;
     private static final long TICK_NS = 250 * MS;
