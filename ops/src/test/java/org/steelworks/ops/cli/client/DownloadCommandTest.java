@@ -143,6 +143,18 @@ class DownloadCommandTest {
     }
 
     @Test
+    void shouldDownloadTheCheckpointOfAStep() throws Exception {
+        RunRequest run = submitWithCheckpoints(10, 20);
+
+        assertThat(steel("download", run.job(), "--out", out, "--step", 15).err())
+                .contains("has no checkpoint of step 15");
+        assertThat(out).doesNotExist();
+        assertThat(steel("download", run.job(), "--out", out, "--step", 10).exitCode())
+                .isZero();
+        assertThat(out.resolve("README.md")).content().contains("- step 10 of recipe");
+    }
+
+    @Test
     void shouldWarnAboutADoubtfulModel() throws Exception {
         RunRequest run = submitWithCheckpoints(10);
         Files.writeString(

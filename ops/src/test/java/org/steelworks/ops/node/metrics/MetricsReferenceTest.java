@@ -28,6 +28,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.ReferencePage;
 import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.node.status.HourStrip;
 import org.steelworks.ops.platform.machine.GpuHealth;
 import org.steelworks.ops.platform.machine.SampleGpu;
 import org.steelworks.ops.run.curves.SampleSteps;
@@ -129,6 +130,9 @@ class MetricsReferenceTest {
 
     /** Builds an instance with no empty collections or zero values, because a gauge without rows is not exported. */
     private static Object sample(Type type) throws ReflectiveOperationException {
+        if (type == HourStrip.class) {
+            return HourStrip.EMPTY;
+        }
         if (type instanceof ParameterizedType generic) {
             Type[] typeArguments = generic.getActualTypeArguments();
             return generic.getRawType() == Map.class

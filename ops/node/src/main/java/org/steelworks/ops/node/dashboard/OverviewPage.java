@@ -22,7 +22,7 @@ final class OverviewPage {
             Sections sections = new Sections(html, words);
             tiles(html, sections, words, snapshot);
             sections.filter(JobListSection.Options.of(request));
-            new JobTable(html, words, snapshot).jobs(request);
+            new JobRows(html, words, snapshot).jobs(request);
             sections.workerSummary(snapshot.workers(), MAX_WORKERS);
             new EventsSection(html, words, request).render(snapshot.events(), MAX_EVENTS, true);
         });

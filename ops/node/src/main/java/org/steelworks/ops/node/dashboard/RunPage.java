@@ -91,7 +91,7 @@ final class RunPage {
             new AlertSection(html, words, snapshot).renderForJob(job);
             page.renderHeader();
             if (RunKind.ofJob(job.kind()) == RunKind.PIPELINE) {
-                new JobTable(html, words, snapshot).stages(job);
+                new JobRows(html, words, snapshot).stages(job);
                 page.renderRecipe(recipe);
                 new EventsSection(html, words, request).render(events, EVENT_ROWS, false);
                 return;

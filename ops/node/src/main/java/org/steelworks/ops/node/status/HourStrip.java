@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 public final class HourStrip {
     public static final int MINUTES = 60;
     static final long MINUTE_MS = 60_000;
-    static final HourStrip EMPTY = new HourStrip(0, new Cell[MINUTES]);
+    public static final HourStrip EMPTY = new HourStrip(0, new Cell[MINUTES]);
 
     /**
      * One minute.

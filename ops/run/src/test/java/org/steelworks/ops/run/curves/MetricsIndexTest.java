@@ -77,13 +77,13 @@ class MetricsIndexTest {
         for (int round = 0; round < 12; round++) {
             long first = losses.isEmpty()
                     ? 1
-                    : Math.max(1, losses.lastKey() + 1 - random.nextInt(2) * random.nextInt(3_000));
+                    : Math.max(1, losses.lastKey() + 1 - random.nextLong(2) * random.nextInt(3_000));
             train(first, first + random.nextInt(4_000), random);
             index.refresh();
             index.saveBookmark();
             index = round % 3 == 2 ? index() : index;
 
-            long from = 1 + random.nextInt(losses.size());
+            long from = 1L + random.nextInt(losses.size());
             long to = Math.min(losses.lastKey(), from + random.nextInt(round % 2 == 0 ? 50 : 20_000));
             List<CurvePoint> points = curve(index, "loss", CurveAxis.STEP, from, to, 100);
             assertThat(points).hasSizeLessThan(220).isSortedAccordingTo(Comparator.comparing(CurvePoint::step));

@@ -16,7 +16,7 @@ import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.run.curves.MetricNames;
 
 /** Renders jobs as a table. A sweep is one row, which opens. */
-record JobTable(Html html, Words words, ClusterSnapshot snapshot) {
+record JobRows(Html html, Words words, ClusterSnapshot snapshot) {
     /** Renders one page of the jobs that match the filter, with pagination links. */
     void jobs(PageRequest request) {
         Sections sections = new Sections(html, words);
@@ -83,13 +83,13 @@ record JobTable(Html html, Words words, ClusterSnapshot snapshot) {
                 words.age(job.changedMs()));
     }
 
-    /** The name has the first line. The id, the owner and the group have the second. */
+    /** A long name takes both lines. Otherwise the second one has the id, the owner and the group. */
     private String heading(JobView job, boolean inSweep) {
         String name = inSweep && job.name().startsWith(job.group() + " ")
                 ? job.name().substring(job.group().length() + 1)
                 : job.name();
         Html cell = new Html().open("div", "class", inSweep ? "job depth-1" : "job");
-        cell.element("a", name, "href", "/ui/runs/" + job.id(), "title", job.name());
+        cell.element("a", name, "href", "/ui/runs/" + job.id(), "title", RunComparisonPage.label(job));
         List<String> details = new ArrayList<>();
         if (!job.name().equals(job.id().value())) {
             details.add(Sections.text(job.id().value()));
@@ -121,23 +121,22 @@ record JobTable(Html html, Words words, ClusterSnapshot snapshot) {
         List<JobView> active = jobs.stream()
                 .filter(job -> job.state().active() && !snapshot.isStalled(job))
                 .toList();
-        String owner = oldest.owner() == null
-                ? ""
-                : " · " + Sections.text(oldest.owner().name());
         table.row(
                 key,
                 new Html()
                         .open("div", "class", "job", "title", oldest.group())
                         .raw(Sections.toggle(request, key, "jobs", Sections.text(oldest.group())))
-                        .open("div", "class", "sub")
-                        .raw(groupLink(oldest, words.translate("group.size", Words.count(jobs.size()))) + owner)
-                        .close("div")
+                        .element(
+                                "div",
+                                oldest.owner() == null ? "" : oldest.owner().name(),
+                                "class",
+                                "sub")
                         .close("div")
                         .toString(),
                 badges.entrySet().stream()
                         .map(badge -> "<div>" + Words.count(badge.getValue()) + " × " + badge.getKey() + "</div>")
                         .collect(Collectors.joining()),
-                "",
+                groupLink(oldest, words.translate("group.size", Words.count(jobs.size()))),
                 progressBar(
                         jobs.stream().mapToLong(JobView::step).sum(),
                         jobs.stream().mapToLong(JobView::steps).sum()),
