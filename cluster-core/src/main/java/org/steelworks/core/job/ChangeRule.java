@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import java.util.List;
 import java.util.Optional;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.JobId;
@@ -74,14 +75,14 @@ final class ChangeRule {
                 job, new JobEvent.Resumed(table.fence(), nowMs, job.id().value(), resume.newChapter()), null);
     }
 
-    static Outcome delete(JobTable table, JobScheduler.Delete delete, long nowMs) {
+    static Outcome delete(JobTable table, JobScheduler.Delete delete, List<String> kept, long nowMs) {
         Job job = table.find(delete.job());
         if (job == null) {
             return unknown(delete.job());
         }
         return job.state().ended()
                 ? new Change(
-                        job, new JobEvent.Deleted(table.fence(), nowMs, job.id().value(), delete.files()), null)
+                        job, new JobEvent.Deleted(table.fence(), nowMs, job.id().value(), delete.files(), kept), null)
                 : wrongState(job, "Stop it first");
     }
 

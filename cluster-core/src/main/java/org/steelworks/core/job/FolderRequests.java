@@ -120,8 +120,9 @@ final class FolderRequests {
         deleting.add(inProgress);
         Daemons.start("steel-delete", () -> {
             JobAnswer refusal = null;
+            List<String> kept = List.of();
             try {
-                deletion.run();
+                kept = deletion.run();
             } catch (IOException | RuntimeException e) {
                 refusal = new JobAnswer.Refused(
                         JobAnswer.Cause.FOLDER_IN_USE,
@@ -133,7 +134,7 @@ final class FolderRequests {
                 walks.release();
             }
             if (refusal == null) {
-                scheduler.tell(new JobScheduler.FilesDeleted(job.id(), request.replyTo()));
+                scheduler.tell(new JobScheduler.FilesDeleted(job.id(), kept, request.replyTo()));
             } else {
                 request.replyTo().tell(refusal);
             }

@@ -84,9 +84,10 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
                             null)
                     : ChangeRule.resume(table, resume, now);
         } else if (change instanceof JobScheduler.Delete delete) {
-            return ChangeRule.delete(table, delete, now);
+            return ChangeRule.delete(table, delete, List.of(), now);
         } else if (change instanceof JobScheduler.FilesDeleted deleted) {
-            return ChangeRule.delete(table, new JobScheduler.Delete(deleted.job(), true, deleted.replyTo()), now);
+            return ChangeRule.delete(
+                    table, new JobScheduler.Delete(deleted.job(), true, deleted.replyTo()), deleted.kept(), now);
         } else if (change instanceof JobScheduler.Exempt exempt) {
             return ChangeRule.exempt(table, exempt, now);
         } else if (change instanceof JobScheduler.SetPriority priority) {

@@ -185,8 +185,13 @@ public sealed interface JobEvent {
      * The job was deleted. Its ID is not reused.
      *
      * @param files whether its files were deleted too. False if absent
+     * @param kept the user's own files, which stay in its folder and in the copies. Empty if absent
      */
-    record Deleted(long fence, long atMs, String job, boolean files) implements JobEvent {}
+    record Deleted(long fence, long atMs, String job, boolean files, List<String> kept) implements JobEvent {
+        public Deleted {
+            kept = kept == null ? List.of() : List.copyOf(kept);
+        }
+    }
 
     record PriorityChanged(long fence, long atMs, String job, int priority) implements JobEvent {}
 

@@ -2,6 +2,7 @@ package org.steelworks.core.job;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.Trust;
@@ -40,8 +41,13 @@ public record JobRecord(String id, long version, Live live, Deletion deletion, W
      * What remains of a deleted job.
      *
      * @param node the control node that deleted it
+     * @param kept see {@link JobEvent.Deleted}
      */
-    public record Deletion(long submittedMs, String dir, String owner, boolean files, String node) {}
+    public record Deletion(long submittedMs, String dir, String owner, boolean files, String node, List<String> kept) {
+        public Deletion {
+            kept = kept == null ? List.of() : List.copyOf(kept);
+        }
+    }
 
     /** The checkpoint with which a job's last run ended, and the control node that saved it. */
     public record Result(long step, String node) {}

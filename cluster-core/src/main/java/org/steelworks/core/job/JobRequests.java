@@ -116,7 +116,8 @@ final class JobRequests {
             return false;
         }
         List<JobEvent> events = new ArrayList<>();
-        withdrawn.forEach(job -> events.add(new JobEvent.Deleted(table.fence(), clock.millis(), job.value(), false)));
+        withdrawn.forEach(
+                job -> events.add(new JobEvent.Deleted(table.fence(), clock.millis(), job.value(), false, List.of())));
         journal.write(new JournalLink.Write(events, () -> {}, null));
         return true;
     }

@@ -177,8 +177,8 @@ public final class JobScheduler {
     /** Exempt a job from being paused, or end that. */
     public record Exempt(JobId job, boolean exempt, ActorRef<JobAnswer> replyTo) implements Change, JobMessage {}
 
-    /** The end of a {@link Delete} whose files are gone. */
-    record FilesDeleted(JobId job, ActorRef<JobAnswer> replyTo) implements Change {}
+    /** The end of a {@link Delete} whose files are gone, except for the user's own. */
+    record FilesDeleted(JobId job, List<String> kept, ActorRef<JobAnswer> replyTo) implements Change {}
 
     /** Get each owner's {@link JobAnswer.Usage} for a period in epoch milliseconds. */
     public record GetUsage(long fromMs, long toMs, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}

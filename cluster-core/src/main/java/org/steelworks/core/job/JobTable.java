@@ -260,7 +260,12 @@ final class JobTable {
                     .ifPresent(job -> delete(
                             job.id(),
                             new JobRecord.Deletion(
-                                    job.submittedMs(), job.dir(), job.ownerName(), deleted.files(), schedulerName)));
+                                    job.submittedMs(),
+                                    job.dir(),
+                                    job.ownerName(),
+                                    deleted.files(),
+                                    schedulerName,
+                                    deleted.kept())));
         } else if (event instanceof JobEvent.Launched launched) {
             replace(launched.job(), job -> job.launched(launched.attempt(), launched.workers(), launched.atMs()));
         } else if (event instanceof JobEvent.StartsCounted counted) {

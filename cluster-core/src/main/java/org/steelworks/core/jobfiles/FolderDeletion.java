@@ -26,8 +26,12 @@ public record FolderDeletion(
         List<Path> of(Path run) throws IOException;
     }
 
-    /** @throws IOException if the deletion is refused, in which case nothing was deleted, or if it fails */
-    public void run() throws IOException {
+    /**
+     * Returns the paths of the user's own files relative to the folder. They include those that only a copy has.
+     *
+     * @throws IOException if the deletion is refused, in which case nothing was deleted, or if it fails
+     */
+    public List<String> run() throws IOException {
         Path dir = real(job.dir());
         FolderReaders readers = new FolderReaders(dir);
         for (Addition addition : adding) {
@@ -37,7 +41,7 @@ public record FolderDeletion(
             }
         }
         if (Files.notExists(job.dir(), LinkOption.NOFOLLOW_LINKS)) {
-            return;
+            return inputsIn(dir);
         }
         if (Files.isSymbolicLink(job.dir())) {
             throw new IOException(job.dir() + " is a symbolic link");
@@ -51,9 +55,15 @@ public record FolderDeletion(
                         + (other.ended() ? "" : " or has succeeded"));
             }
         }
+        List<String> kept = inputsIn(dir);
+        deleteExcept(dir, kept);
+        return kept;
+    }
+
+    /** A user may have put the job's data or model into the folder. */
+    private List<String> inputsIn(Path dir) throws IOException {
         List<Path> inputs = new ArrayList<>();
         for (RecipeResource.File file : job.files()) {
-            // A user may have put the job's data or model into the folder.
             if (file.purpose() != RecipeResource.Purpose.OUTPUT) {
                 inputs.add(real(file.path()));
             }
@@ -61,7 +71,20 @@ public record FolderDeletion(
         for (Path added : added(job, job.dir())) {
             inputs.add(real(added));
         }
-        deleteExcept(dir, inputs);
+        return inputs.stream()
+                .filter(input -> input.startsWith(dir))
+                .map(input -> dir.relativize(input).toString())
+                .distinct()
+                .toList();
+    }
+
+    /**
+     * Deletes a job's folder, or a copy of it, without the user's own files.
+     *
+     * @param kept the result of {@link #run}
+     */
+    public static void deleteExcept(Path dir, List<String> kept) throws IOException {
+        deleteTree(dir, kept.stream().map(dir::resolve).toList());
     }
 
     private boolean needs(JobFolder other, Path dir, FolderReaders readers) throws IOException {
@@ -107,12 +130,12 @@ public record FolderDeletion(
         return Files.exists(path) ? path.toRealPath() : real(path.getParent()).resolve(path.getFileName());
     }
 
-    private static void deleteExcept(Path path, List<Path> kept) throws IOException {
+    private static void deleteTree(Path path, List<Path> kept) throws IOException {
         if (kept.stream().noneMatch(input -> input.startsWith(path))) {
             Disk.delete(path);
         } else if (!kept.contains(path) && Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
             for (Path entry : Disk.list(path)) {
-                deleteExcept(entry, kept);
+                deleteTree(entry, kept);
             }
         }
     }

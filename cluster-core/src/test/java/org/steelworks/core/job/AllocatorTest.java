@@ -58,7 +58,7 @@ class AllocatorTest {
         assertThat(cluster.reconcile()).containsExactly(cluster.launched(job, 2, 3));
 
         cluster.stop(job);
-        cluster.table.apply(new JobEvent.Deleted(FENCE, 0, job.value(), false));
+        cluster.table.apply(new JobEvent.Deleted(FENCE, 0, job.value(), false, List.of()));
         assertThat(cluster.reconcile()).isEmpty();
     }
 

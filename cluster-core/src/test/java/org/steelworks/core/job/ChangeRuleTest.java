@@ -62,7 +62,7 @@ class ChangeRuleTest {
         Function<JobTable, ChangeRule.Outcome> resume =
                 table -> ChangeRule.resume(table, new JobScheduler.Resume(JOB, null), NOW);
         Function<JobTable, ChangeRule.Outcome> delete =
-                table -> ChangeRule.delete(table, new JobScheduler.Delete(JOB, false, null), NOW);
+                table -> ChangeRule.delete(table, new JobScheduler.Delete(JOB, false, null), List.of(), NOW);
         return Stream.of(
                 Arguments.of("stop", stop, JobState.QUEUED, "Stopped"),
                 Arguments.of("stop", stop, JobState.STARTING, "StopAsked and Stop[]"),
@@ -163,8 +163,8 @@ class ChangeRuleTest {
 
         assertChanges(
                 table,
-                ChangeRule.delete(table, new JobScheduler.Delete(JOB, false, null), NOW),
-                new JobEvent.Deleted(FENCE, NOW, ID, false));
+                ChangeRule.delete(table, new JobScheduler.Delete(JOB, false, null), List.of(), NOW),
+                new JobEvent.Deleted(FENCE, NOW, ID, false, List.of()));
         assertChanges(
                 table,
                 ChangeRule.priority(table, new JobScheduler.SetPriority(JOB, -5, null), NOW),

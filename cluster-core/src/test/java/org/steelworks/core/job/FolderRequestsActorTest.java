@@ -1,6 +1,7 @@
 package org.steelworks.core.job;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.steelworks.core.job.SchedulerFixture.DEADLINE;
 
 import com.typesafe.config.Config;
@@ -29,7 +30,10 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.TestModels;
+import org.steelworks.core.witness.FactFolder;
 import org.steelworks.core.witness.JournalSite;
+import org.steelworks.core.witness.Witness;
+import org.steelworks.core.witness.WitnessLink;
 
 /** Deletes a job's files while another job adds shards from them. The test decides when each of the two ends. */
 class FolderRequestsActorTest {
@@ -74,7 +78,7 @@ class FolderRequestsActorTest {
         @Override
         public List<Path> addedData(Path dir) {
             deletionMayProceed.join();
-            return List.of();
+            return List.of(dir.resolve("own"));
         }
     }
 
@@ -92,7 +96,7 @@ class FolderRequestsActorTest {
                 settings,
                 new RecipeReader(path -> TestModels.small().build()),
                 new Launcher(),
-                JournalSite.NONE,
+                site(),
                 Clock.systemUTC(),
                 () -> false,
                 UnaryOperator.identity()));
@@ -107,6 +111,17 @@ class FolderRequestsActorTest {
                 Files.createDirectories(settings.dir().resolve(ENDED.value()).resolve("shards"));
         shard = Files.writeString(shards.resolve("a.bin"), "tokens");
         Files.createSymbolicLink(folder.resolve("link"), shards);
+    }
+
+    private JournalSite site() {
+        WitnessLink.Address witness = new WitnessLink.Address(
+                "witness", "node", kit.spawn(Witness.create(FactFolder.in(folder), () -> "", Witness.Listener.NONE)));
+        return new JournalSite() {
+            @Override
+            public List<WitnessLink.Address> witnesses() {
+                return List.of(witness);
+            }
+        };
     }
 
     @AfterEach
@@ -162,6 +177,18 @@ class FolderRequestsActorTest {
         adding.actor().<String>unsafeUpcast().tell("stop without an answer");
         answers.expectMessageClass(JobAnswer.Refused.class, DEADLINE);
         assertDeletionSucceeds();
+    }
+
+    @Test
+    void shouldTellTheWitnessesWhichFilesAreTheUsersOwn() throws IOException {
+        assertDeletionSucceeds();
+
+        FactFolder facts = FactFolder.in(folder);
+        await().atMost(DEADLINE).until(() -> JobRecord.isDeletion(facts.version(ENDED.value())));
+        assertThat(JobRecord.of(facts.read(ENDED.value()).orElseThrow())
+                        .deletion()
+                        .kept())
+                .containsExactly("own");
     }
 
     @Test

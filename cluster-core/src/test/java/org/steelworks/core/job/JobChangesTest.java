@@ -261,8 +261,12 @@ class JobChangesTest {
         assertChanges(new JobScheduler.Scale(job, 2, null, null), job, new JobEvent.Limited(FENCE, now, id, 2));
         cluster.stop(job);
         assertChanges(new JobScheduler.Resume(job, null), job, new JobEvent.Resumed(FENCE, now, id, false));
-        assertChanges(new JobScheduler.Delete(job, true, null), job, new JobEvent.Deleted(FENCE, now, id, true));
-        assertChanges(new JobScheduler.FilesDeleted(job, null), job, new JobEvent.Deleted(FENCE, now, id, true));
+        assertChanges(
+                new JobScheduler.Delete(job, true, null), job, new JobEvent.Deleted(FENCE, now, id, true, List.of()));
+        assertChanges(
+                new JobScheduler.FilesDeleted(job, List.of("own"), null),
+                job,
+                new JobEvent.Deleted(FENCE, now, id, true, List.of("own")));
     }
 
     @Test

@@ -83,7 +83,7 @@ class JobSerializationTest {
                 new JobEvent.Interrupted(1, 2, "j"),
                 new JobEvent.Revised(1, 2, "j", "kind: x", "/d", 3, 4),
                 new JobEvent.Resumed(1, 2, "j", true),
-                new JobEvent.Deleted(1, 2, "j", false),
+                new JobEvent.Deleted(1, 2, "j", true, List.of("own")),
                 new JobEvent.PriorityChanged(1, 2, "j", 3),
                 new JobEvent.Widened(1, 2, "j", 3),
                 new JobEvent.Narrowed(1, 2, "j", 3),
@@ -114,7 +114,8 @@ class JobSerializationTest {
                 new JobEvent.Recovered(
                         1,
                         2,
-                        List.of(new JobRecord("j", 3, null, new JobRecord.Deletion(4, "d", "o", true, "n"), null)),
+                        List.of(new JobRecord(
+                                "j", 3, null, new JobRecord.Deletion(4, "d", "o", true, "n", List.of("own")), null)),
                         JournalMark.EMPTY.begin(1, 2).advance(3),
                         5,
                         Recovery.at(2).with(Recovery.Kind.DELETIONS, List.of("j"))),

@@ -84,7 +84,7 @@ class JobTableTest {
 
     @Test
     void shouldDeleteAJobAndItsKeyWithoutReusingItsNumber() {
-        apply(new JobEvent.Deleted(FENCE, 6, ID, false));
+        apply(new JobEvent.Deleted(FENCE, 6, ID, false, List.of()));
 
         assertThat(table.all()).isEmpty();
         assertThat(table.submission("key")).isNull();
@@ -111,7 +111,7 @@ class JobTableTest {
                     new JobEvent.StartsCounted(FENCE, 6, id, 2));
         }
 
-        apply(new JobEvent.Deleted(FENCE, 7, ID, false), new JobEvent.Assessed(FENCE, 8, ID, AUDITED));
+        apply(new JobEvent.Deleted(FENCE, 7, ID, false, List.of()), new JobEvent.Assessed(FENCE, 8, ID, AUDITED));
 
         assertThat(recordsOf(job)).containsExactly(DeviceKind.ANY_GPU, null, null, Trust.UNKNOWN, false, 0);
         assertThat(recordsOf(other))
@@ -133,10 +133,10 @@ class JobTableTest {
     @Test
     void shouldIgnoreLateEventsOfADeletedJob() {
         apply(
-                new JobEvent.Deleted(FENCE, 6, ID, false),
+                new JobEvent.Deleted(FENCE, 6, ID, false, List.of()),
                 new JobEvent.Launched(FENCE, 7, ID, 1, 2),
                 new JobEvent.Resumed(FENCE, 8, ID, false),
-                new JobEvent.Deleted(FENCE, 9, ID, false));
+                new JobEvent.Deleted(FENCE, 9, ID, false, List.of()));
 
         assertThat(table.all()).isEmpty();
     }
@@ -207,7 +207,7 @@ class JobTableTest {
                 new JobEvent.Launched(FENCE, 6, overtaker, 1, 1),
                 new JobEvent.Overtook(FENCE, 6, overtaker, List.of(ID)),
                 new JobEvent.Stopped(FENCE, 7, overtaker, 0),
-                new JobEvent.Deleted(FENCE, 8, overtaker, false),
+                new JobEvent.Deleted(FENCE, 8, overtaker, false, List.of()),
                 new JobEvent.Launched(FENCE, 9, ID, 1, 2));
 
         assertThat(table.all()).extracting(Job::state).containsExactly(JobState.STARTING);
@@ -224,7 +224,7 @@ class JobTableTest {
                 new JobEvent.Alive(FENCE, 4 * HOUR - JobEvent.Alive.INTERVAL_MS),
                 new JobEvent.SchedulerStarted(4, 50 * HOUR, "n", true, ""),
                 new JobEvent.Stopped(4, 52 * HOUR, ID, 3),
-                new JobEvent.Deleted(4, 60 * HOUR, ID, false));
+                new JobEvent.Deleted(4, 60 * HOUR, ID, false, List.of()));
 
         assertThat(hours(0, 99)).isEqualTo(Map.of("ada", 4.0 * 2 + 1 + 2));
         assertThat(hours(2, 51)).isEqualTo(Map.of("ada", 4.0 + 1 + 1));
@@ -269,7 +269,7 @@ class JobTableTest {
 
     @Test
     void shouldAttributeAFolderToItsPresentJobOrElseToItsDeletedOne() {
-        apply(new JobEvent.Deleted(FENCE, 6, ID, false));
+        apply(new JobEvent.Deleted(FENCE, 6, ID, false, List.of()));
         assertThat(table.ownersByFolder()).isEqualTo(Map.of("/d", "ada"));
 
         new TestJob("sft-0002").dir("/d").owner(new JobOwner("bob", 0, 0)).submitTo(table);

@@ -151,7 +151,8 @@ class JournalRecoveryActorTest {
     }
 
     private static JobRecord deleted(long version) {
-        return new JobRecord(FIRST.value(), version, null, new JobRecord.Deletion(1, "/a", "", false, "node"), null);
+        return new JobRecord(
+                FIRST.value(), version, null, new JobRecord.Deletion(1, "/a", "", false, "node", List.of()), null);
     }
 
     @Test

@@ -105,7 +105,7 @@ class StartTrackerTest {
     void shouldHaveNothingToCountForADeletedJob() {
         journalPending();
 
-        cluster.table.apply(new JobEvent.Deleted(FENCE, 0, job.value(), false));
+        cluster.table.apply(new JobEvent.Deleted(FENCE, 0, job.value(), false, List.of()));
 
         assertThat(journalPending()).isEmpty();
     }

@@ -44,8 +44,8 @@ class FolderDeletionTest {
         return Files.writeString(temp.resolve(file), "12345");
     }
 
-    private void delete(String dir, JobFolder... others) throws IOException {
-        new FolderDeletion(
+    private List<String> delete(String dir, JobFolder... others) throws IOException {
+        return new FolderDeletion(
                         job(dir, "base", true),
                         List.of(others),
                         List.of(),
@@ -148,6 +148,15 @@ class FolderDeletionTest {
         delete("run");
 
         assertThat(Disk.list(temp.resolve("run"))).containsExactly(shard.getParent());
+    }
+
+    @Test
+    void shouldNameTheUsersFilesThatOnlyACopyHas() throws IOException {
+        assertThat(delete("run")).as("without a folder").containsExactly("own/data.jsonl");
+
+        write("run/checkpoints/part");
+        add("run", "run/more");
+        assertThat(delete("run")).containsExactly("own/data.jsonl", "more");
     }
 
     @Test

@@ -5,8 +5,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.steelworks.checkpoint.catalog.NewerCopy;
-import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.JobRecord;
+import org.steelworks.core.jobfiles.FolderDeletion;
 import org.steelworks.core.witness.Fact;
 import org.steelworks.core.witness.FactFolder;
 import org.steelworks.core.witness.Witness;
@@ -35,10 +35,10 @@ public record CopiedJobs(Path dir, String node, FactFolder facts) implements Wit
         } else {
             NewerCopy.remove(job.dir());
         }
-        // The node that deleted the job has kept the user's own files in its folder.
+        // The node that deleted the job has already dealt with its own folder.
         if (deletesFolder(job) && !job.deletion().node().equals(node) && Files.exists(job.dir())) {
             try (FolderLock lock = FolderLock.acquireUnfenced(job.dir(), FolderCopy.LOCK_WAIT_NS)) {
-                Disk.delete(job.dir());
+                FolderDeletion.deleteExcept(job.dir(), job.deletion().kept());
             }
         }
     }
