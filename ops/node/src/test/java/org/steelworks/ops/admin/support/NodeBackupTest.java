@@ -62,6 +62,43 @@ class NodeBackupTest {
         assertThat(FactFolder.in(node).read(Fact.RESTORED)).isPresent();
     }
 
+    private Path backUpWithJobsOutside() throws IOException {
+        Path jobs = Files.move(node.resolve("jobs"), dir.resolve("shared"));
+        JobsLocation.note(node, jobs);
+        run = jobs.resolve("sft-0001");
+        Files.writeString(Files.createDirectory(jobs.resolve("sft-0002")).resolve("ledger.jsonl"), "up to 3");
+        NodeBackup.write(node, file, (done, total) -> {});
+        Disk.delete(node);
+        return jobs;
+    }
+
+    @Test
+    void shouldRestoreAFolderOfJobsOutsideTheNode() throws IOException {
+        Path jobs = backUpWithJobsOutside();
+        Disk.delete(jobs);
+
+        NodeBackup.restore(file, (done, total) -> {});
+
+        assertThat(run.resolve("checkpoints/step-00000010/part-0")).hasContent("part 10");
+        assertThat(jobs.toFile().list()).containsExactlyInAnyOrder("sft-0001", "sft-0002");
+        assertThat(node.toFile().list()).containsExactly(FactFolder.NAME);
+        assertThat(JobsLocation.of(node)).contains(jobs);
+    }
+
+    @Test
+    void shouldRestoreOnlyTheJobsThatAFolderOutsideTheNodeLacks() throws IOException {
+        Path jobs = backUpWithJobsOutside();
+        save(20);
+        Disk.delete(run.resolve("checkpoints/step-00000010"));
+        Disk.delete(jobs.resolve("sft-0002"));
+
+        NodeBackup.restore(file, (done, total) -> {});
+
+        assertThat(run.resolve("ledger.jsonl")).hasContent("up to 20");
+        assertThat(run.resolve("checkpoints").toFile().list()).containsExactly("step-00000020");
+        assertThat(jobs.resolve("sft-0002/ledger.jsonl")).hasContent("up to 3");
+    }
+
     @Test
     void shouldLeaveNoFileIfItIsInterrupted() {
         assertThatThrownBy(() -> NodeBackup.write(node, file, (done, total) -> {
