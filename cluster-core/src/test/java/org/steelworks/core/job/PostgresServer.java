@@ -51,6 +51,19 @@ public final class PostgresServer implements AutoCloseable {
      */
     public static PostgresServer start(String address, List<String> commandPrefix)
             throws IOException, InterruptedException {
+        PostgresServer server = withoutData(address, commandPrefix);
+        server.run("initdb", "--username=steel", "--auth=trust", "--no-sync", "--encoding=UTF8", "--locale=C");
+        if (!address.equals(LOOPBACK)) {
+            Files.writeString(
+                    server.folder.resolve("data/pg_hba.conf"),
+                    "host all all " + address + "/24 trust\n",
+                    StandardOpenOption.APPEND);
+        }
+        server.startAndWait();
+        return server;
+    }
+
+    private static PostgresServer withoutData(String address, List<String> commandPrefix) throws IOException {
         Path binDir = binDir();
         Path folder = Files.createTempDirectory("steel-postgres-");
         if (isRoot()) {
@@ -62,16 +75,27 @@ public final class PostgresServer implements AutoCloseable {
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = socket.getLocalPort();
         }
-        PostgresServer server = new PostgresServer(binDir, folder, port, address, commandPrefix);
-        server.run("initdb", "--username=steel", "--auth=trust", "--no-sync", "--encoding=UTF8", "--locale=C");
-        if (!address.equals(LOOPBACK)) {
-            Files.writeString(
-                    folder.resolve("data/pg_hba.conf"),
-                    "host all all " + address + "/24 trust\n",
-                    StandardOpenOption.APPEND);
-        }
-        server.startAndWait();
-        return server;
+        return new PostgresServer(binDir, folder, port, address, commandPrefix);
+    }
+
+    /** Starts a second server that follows this one by asynchronous replication. */
+    public PostgresServer startStandby() throws IOException, InterruptedException {
+        PostgresServer standby = withoutData(address, commandPrefix);
+        standby.run(
+                "pg_basebackup",
+                "--host=" + address,
+                "--port=" + port,
+                "--username=steel",
+                "--checkpoint=fast",
+                "--no-sync",
+                "--write-recovery-conf");
+        standby.startAndWait();
+        return standby;
+    }
+
+    /** Makes a standby accept writes. */
+    public void promote() throws IOException, InterruptedException {
+        run("pg_ctl", "--wait", "promote");
     }
 
     /** Returns the node settings for a job journal at this URL. */
@@ -124,7 +148,11 @@ public final class PostgresServer implements AutoCloseable {
     }
 
     public String url() {
-        return "jdbc:postgresql://" + address + ":" + port + "/postgres";
+        return "jdbc:postgresql://" + hostAndPort() + "/postgres";
+    }
+
+    public String hostAndPort() {
+        return address + ":" + port;
     }
 
     private void run(String program, String... arguments) throws IOException, InterruptedException {
