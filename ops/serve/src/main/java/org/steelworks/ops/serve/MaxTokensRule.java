@@ -4,7 +4,31 @@ import java.util.OptionalLong;
 
 /** Checks that a prompt and its completion fit in the model's context. */
 final class MaxTokensRule {
+    /** Ordinary text has about four characters per token, and the longest tokens have about this many. */
+    private static final long MAX_CHARS_PER_TOKEN = 128;
+
     private MaxTokensRule() {}
+
+    /** Refuses more messages or tools than the context has tokens, before they are read. */
+    static void requireFewParts(long count, int contextLength, String param) {
+        if (count > contextLength) {
+            throw farTooLong(count + " entries", contextLength, param);
+        }
+    }
+
+    /** Refuses a text that cannot fit, before it is rendered and tokenized. */
+    static void requireShortText(long chars, int contextLength, String param) {
+        if (chars > MAX_CHARS_PER_TOKEN * contextLength) {
+            throw farTooLong(chars + " characters", contextLength, param);
+        }
+    }
+
+    private static ApiError farTooLong(String size, int contextLength, String param) {
+        return ApiError.tooLong(
+                param,
+                "This model's maximum context length is " + contextLength + " tokens. The request has " + size + " in "
+                        + param + ": shorten " + param);
+    }
 
     /**
      * Returns the maximum number of tokens to generate.

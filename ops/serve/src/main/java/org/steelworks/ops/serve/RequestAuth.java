@@ -4,6 +4,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -67,6 +68,15 @@ final class RequestAuth {
                 digest(authorization.substring(BEARER.length()).strip()), key.get())) {
             throw ApiError.wrongKey("the API key is wrong");
         }
+    }
+
+    /** Identifies the key that a request has sent, also if the server checks none. */
+    static String caller(HttpRequest request) {
+        String key = header(request, "Authorization")
+                .orElse("")
+                .replaceFirst("(?i)^" + BEARER, "")
+                .strip();
+        return HexFormat.of().formatHex(digest(key));
     }
 
     private static Optional<String> header(HttpRequest request, String name) {

@@ -74,6 +74,7 @@ final class RequestParser {
         if (!logprobs && topLogprobs > 0) {
             throw ApiError.invalid("top_logprobs", "top_logprobs needs \"logprobs\": true");
         }
+        requireNearContext(fields, messages, model.contextLength());
         ToolOptions tools = ToolOptions.of(fields);
         Map<String, JsonNode> options =
                 TemplateOptions.of(fields, model::templateUsesVariable, model::supportsReasoning);
@@ -118,6 +119,26 @@ final class RequestParser {
                 reasoning);
     }
 
+    /** Earlier reasoning does not count, because most chat templates drop it. */
+    private static void requireNearContext(RequestFields fields, List<ChatMessage> messages, int contextLength) {
+        String promptField = fields.path("messages");
+        long calls =
+                messages.stream().mapToLong(message -> message.calls().size()).sum();
+        MaxTokensRule.requireFewParts(Math.max(messages.size(), calls), contextLength, promptField);
+        MaxTokensRule.requireShortText(
+                messages.stream()
+                        .mapToLong(message -> message.content().length()
+                                + message.calls().toString().length())
+                        .sum(),
+                contextLength,
+                promptField);
+        for (String name : List.of("tools", "functions")) {
+            JsonNode tools = fields.json().path(name);
+            MaxTokensRule.requireFewParts(tools.size(), contextLength, name);
+            MaxTokensRule.requireShortText(tools.toString().length(), contextLength, name);
+        }
+    }
+
     private static List<int[]> prompts(RequestFields fields, ServedModel model) {
         JsonNode value = fields.node("prompt")
                 .orElseThrow(() -> ApiError.invalid("prompt", "prompt is missing: give the text to continue"));
@@ -139,6 +160,7 @@ final class RequestParser {
 
     private static int[] tokens(JsonNode value, ServedModel model, String path) {
         if (value.isTextual()) {
+            MaxTokensRule.requireShortText(value.textValue().length(), model.contextLength(), "prompt");
             return encode(value.textValue(), true, model, path);
         }
         if (!value.isArray()) {

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.steelworks.text.chat.ToolCall;
 
 /**
@@ -22,6 +23,7 @@ final class ResponsesFormat implements AnswerFormat {
     private final ObjectNode response = JsonNodeFactory.instance.objectNode();
     private final ArrayNode output = response.arrayNode();
     private final List<ObjectNode> pending = new ArrayList<>();
+    private final Consumer<JsonNode> finishedItems;
     private final StringBuilder openText = new StringBuilder();
     /** The latest output item. */
     private ObjectNode item;
@@ -30,8 +32,13 @@ final class ResponsesFormat implements AnswerFormat {
 
     private int sequenceNumber;
 
-    /** @param request the validated request, whose settings the response repeats */
-    ResponsesFormat(long created, String model, JsonNode request, boolean parallelCalls) {
+    /**
+     * @param request the validated request, whose settings the response repeats
+     * @param finishedItems receives each output item before the client does
+     */
+    ResponsesFormat(
+            long created, String model, JsonNode request, boolean parallelCalls, Consumer<JsonNode> finishedItems) {
+        this.finishedItems = finishedItems;
         response.put("id", newId("resp_"))
                 .put("object", "response")
                 .put("created_at", created)
@@ -44,6 +51,9 @@ final class ResponsesFormat implements AnswerFormat {
                 .put("parallel_tool_calls", parallelCalls)
                 .set("output", output);
         ECHOED.forEach(name -> response.set(name, request.get(name)));
+        if (!request.hasNonNull("text")) {
+            response.putObject("text").putObject("format").put("type", "text");
+        }
         response.set("tools", request.path("tools").isArray() ? request.get("tools") : response.arrayNode());
         response.set(
                 "tool_choice",
@@ -97,7 +107,7 @@ final class ResponsesFormat implements AnswerFormat {
         contentEvent("function_call_arguments.delta").put("delta", call.arguments());
         contentEvent("function_call_arguments.done").put("name", call.name()).put("arguments", call.arguments());
         item.put("arguments", call.arguments()).put("status", "completed");
-        itemEvent("done");
+        finishItem();
         return takeEvents();
     }
 
@@ -177,10 +187,15 @@ final class ResponsesFormat implements AnswerFormat {
         if (openType != null) {
             textEvent(".done").put("text", openText.toString());
             item.put("status", status).withArray("content").add(partEvent("done"));
-            itemEvent("done");
+            finishItem();
             openType = null;
             openText.setLength(0);
         }
+    }
+
+    private void finishItem() {
+        finishedItems.accept(item);
+        itemEvent("done");
     }
 
     private ObjectNode event(String type) {
@@ -209,7 +224,11 @@ final class ResponsesFormat implements AnswerFormat {
                 .putObject("part")
                 .put("type", openType)
                 .put("text", openText.toString());
-        return openType.equals(TEXT) ? part.set("annotations", part.arrayNode()) : part;
+        if (openType.equals(TEXT)) {
+            part.putArray("annotations");
+            part.putArray("logprobs");
+        }
+        return part;
     }
 
     private List<ObjectNode> takeEvents() {

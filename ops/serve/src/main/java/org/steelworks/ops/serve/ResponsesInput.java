@@ -3,6 +3,8 @@ package org.steelworks.ops.serve;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.steelworks.text.chat.ChatMessage;
 
@@ -13,9 +15,21 @@ import org.steelworks.text.chat.ChatMessage;
 final class ResponsesInput {
     private static final String ASSISTANT = "assistant";
 
-    private ResponsesInput() {}
+    private final Function<String, Optional<String>> recentItems;
+    private long referencedChars;
 
-    static List<ChatMessage> of(RequestFields request) {
+    private ResponsesInput(Function<String, Optional<String>> recentItems) {
+        this.recentItems = recentItems;
+    }
+
+    /** @param recentItems finds the JSON of an earlier output item by its id */
+    static List<ChatMessage> of(
+            RequestFields request, Function<String, Optional<String>> recentItems, int contextLength) {
+        MaxTokensRule.requireFewParts(request.json().path("input").size(), contextLength, "input");
+        return new ResponsesInput(recentItems).read(request);
+    }
+
+    private List<ChatMessage> read(RequestFields request) {
         List<ChatMessage> messages = new ArrayList<>();
         request.text("instructions")
                 .filter(text -> !text.isEmpty())
@@ -25,7 +39,7 @@ final class ResponsesInput {
         } else {
             List<ChatMessage> group = new ArrayList<>();
             for (RequestFields item : request.objects("input")) {
-                ChatMessage next = message(item);
+                ChatMessage next = message(resolved(item));
                 if (!group.isEmpty() && !continues(group.get(group.size() - 1), next)) {
                     messages.add(merged(group));
                     group.clear();
@@ -42,9 +56,30 @@ final class ResponsesInput {
         return messages;
     }
 
-    private static ChatMessage message(RequestFields item) {
+    /** Replaces a reference with the item that it names. */
+    private RequestFields resolved(RequestFields item) {
         boolean onlyId = item.node("id").isPresent() && item.node("role").isEmpty();
-        String type = item.text("type").orElse(onlyId ? "item_reference" : "message");
+        if (!item.text("type").map("item_reference"::equals).orElse(onlyId)) {
+            return item;
+        }
+        String json = item.text("id")
+                .flatMap(recentItems)
+                .orElseThrow(() -> ApiError.invalid(
+                        item.path("id"),
+                        item.path("id")
+                                + " is an item_reference to an unknown item: the server keeps only recent items, in"
+                                + " memory and for the key that made them; set store: false in the client, which then sends"
+                                + " the items themselves"));
+        // A short request must not expand to more than a request may hold.
+        referencedChars += json.length();
+        if (referencedChars > RecentItems.MAX_CHARS) {
+            throw ApiError.tooLong("input", "the items that input refers to are too long: shorten the conversation");
+        }
+        return RequestFields.nested(RequestFields.parse(json).orElseThrow(), item.path("id"));
+    }
+
+    private static ChatMessage message(RequestFields item) {
+        String type = item.text("type").orElse("message");
         String callId = ChatMessages.textOrEmpty(item, "call_id");
         return switch (type) {
             case "message" -> ChatMessages.message(item);
@@ -68,11 +103,6 @@ final class ResponsesInput {
                         "",
                         callId,
                         ChatMessages.textOrEmpty(item, "name"));
-            case "item_reference" ->
-                throw ApiError.unsupported(
-                        item.path("id"),
-                        item.path("id") + " is an item_reference, which is not supported: "
-                                + ResponsesRequest.STATELESS);
             default ->
                 throw ApiError.unsupported(
                         item.path("type"),

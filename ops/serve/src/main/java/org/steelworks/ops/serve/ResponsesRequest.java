@@ -31,13 +31,16 @@ final class ResponsesRequest {
 
     private static final String NO_LOGPROBS = "only /v1/chat/completions returns log probabilities";
 
+    /** A response repeats the metadata, and a stream does so three times. */
+    private static final int MAX_METADATA_CHARS = 64 << 10;
+
     private ResponsesRequest() {}
 
     /** Returns the fields of the chat request. Their errors name the fields of {@code request}. */
     static RequestFields toChat(RequestFields request) {
         rejectUnsupported(request);
-        ObjectNode chat = request.json().deepCopy();
-        // store is true by default in this API, so it cannot be refused. max_tool_calls limits only hosted tools.
+        ObjectNode chat = JsonNodeFactory.instance.objectNode().setAll((ObjectNode) request.json());
+        // store only keeps the recent items. max_tool_calls limits only hosted tools.
         chat.remove(List.of(
                 "input",
                 "instructions",
@@ -81,6 +84,9 @@ final class ResponsesRequest {
     }
 
     private static void rejectUnsupported(RequestFields request) {
+        if (request.json().path("metadata").toString().length() > MAX_METADATA_CHARS) {
+            throw ApiError.invalid("metadata", "metadata has over " + MAX_METADATA_CHARS + " characters: shorten it");
+        }
         STORED.forEach(name -> request.rejectUnlessNeutral(name, STATELESS, Set.of("[]")));
         REPLACED.forEach((name, replacement) -> request.rejectUnlessNeutral(name, "use " + replacement, Set.of()));
         request.rejectUnlessNeutral("background", STATELESS, Set.of("false"))

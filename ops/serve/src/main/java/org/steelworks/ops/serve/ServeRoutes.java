@@ -26,7 +26,8 @@ final class ServeRoutes {
     /** Handles one request. */
     @FunctionalInterface
     interface Handler {
-        CompletionStage<HttpResponse> handle(byte[] body, ClientConnection client);
+        /** @param caller see {@link RequestAuth#caller} */
+        CompletionStage<HttpResponse> handle(byte[] body, ClientConnection client, String caller);
     }
 
     /** An endpoint's HTTP method and handler. */
@@ -41,6 +42,7 @@ final class ServeRoutes {
     private final ModelRegistry registry;
     private final CompletionHandler completions;
     private final ReasoningOutput reasoning;
+    private final RecentItems recentItems = new RecentItems(RecentItems.MAX_CHARS);
     private final Clock clock;
     private final long startEpochSeconds;
 
@@ -60,7 +62,8 @@ final class ServeRoutes {
         }
         String name =
                 URLDecoder.decode(path.substring(MODEL_PREFIX.length()).replace("+", "%2B"), StandardCharsets.UTF_8);
-        return Optional.of(new Route("GET", (body, client) -> respond(name.isEmpty() ? models() : model(name))));
+        return Optional.of(
+                new Route("GET", (body, client, caller) -> respond(name.isEmpty() ? models() : model(name))));
     }
 
     /** The label of a path in the metrics. */
@@ -75,7 +78,7 @@ final class ServeRoutes {
     private Map<String, Route> fixedRoutes() {
         return Map.of(
                 "/v1/models",
-                new Route("GET", (body, client) -> respond(models())),
+                new Route("GET", (body, client, caller) -> respond(models())),
                 "/v1/completions",
                 new Route("POST", this::complete),
                 "/v1/chat/completions",
@@ -83,18 +86,18 @@ final class ServeRoutes {
                 "/v1/responses",
                 new Route("POST", this::responses),
                 "/tokenizer_info",
-                new Route("GET", (body, client) -> tokenizerInfo()),
+                new Route("GET", (body, client, caller) -> tokenizerInfo()),
                 "/tokenize",
-                new Route("POST", (body, client) -> tokenize(RequestFields.of(body))),
+                new Route("POST", (body, client, caller) -> tokenize(RequestFields.of(body))),
                 "/detokenize",
-                new Route("POST", (body, client) -> detokenize(RequestFields.of(body))));
+                new Route("POST", (body, client, caller) -> detokenize(RequestFields.of(body))));
     }
 
     private static CompletionStage<HttpResponse> respond(JsonNode body) {
         return CompletableFuture.completedFuture(Responses.json(200, body));
     }
 
-    private CompletionStage<HttpResponse> complete(byte[] body, ClientConnection client) {
+    private CompletionStage<HttpResponse> complete(byte[] body, ClientConnection client, String caller) {
         RequestFields fields = RequestFields.of(body);
         return registry.lease(fields.text("model").orElse(null))
                 .thenCompose(lease -> completions.handle(lease, client, model -> {
@@ -111,7 +114,7 @@ final class ServeRoutes {
                 }));
     }
 
-    private CompletionStage<HttpResponse> chat(byte[] body, ClientConnection client) {
+    private CompletionStage<HttpResponse> chat(byte[] body, ClientConnection client, String caller) {
         RequestFields fields = RequestFields.of(body);
         return registry.lease(fields.text("model").orElse(null))
                 .thenCompose(lease -> completions.handle(lease, client, model -> {
@@ -129,13 +132,17 @@ final class ServeRoutes {
                 }));
     }
 
-    private CompletionStage<HttpResponse> responses(byte[] body, ClientConnection client) {
+    private CompletionStage<HttpResponse> responses(byte[] body, ClientConnection client, String caller) {
         RequestFields fields = RequestFields.of(body);
         RequestFields chat = ResponsesRequest.toChat(fields);
+        boolean stores = fields.node("store").isEmpty() || fields.flag("store");
         return registry.lease(chat.text("model").orElse(null))
                 .thenCompose(lease -> completions.handle(lease, client, model -> {
-                    GenerationRequest request =
-                            RequestParser.chat(chat, ResponsesInput.of(fields), model, ReasoningOutput.SEPARATE);
+                    GenerationRequest request = RequestParser.chat(
+                            chat,
+                            ResponsesInput.of(fields, id -> recentItems.find(caller, id), model.contextLength()),
+                            model,
+                            ReasoningOutput.SEPARATE);
                     return new CompletionHandler.Job(
                             request,
                             model.chatStopTokenIds(),
@@ -143,7 +150,8 @@ final class ServeRoutes {
                                     clock.instant().getEpochSecond(),
                                     lease.name(),
                                     fields.json(),
-                                    request.tools().parallel()));
+                                    request.tools().parallel(),
+                                    stores ? item -> recentItems.add(caller, item) : item -> {}));
                 }));
     }
 

@@ -153,13 +153,13 @@ final class ServeServer implements AutoCloseable {
         }
         if (isGetOrHead) {
             request.discardEntityBytes(materializer);
-            return route.handler().handle(new byte[0], client);
+            return route.handler().handle(new byte[0], client, RequestAuth.caller(request));
         }
         return request.entity()
                 .withSizeLimit(MAX_BODY_BYTES)
                 .toStrict(BODY_TIMEOUT.toMillis(), MAX_BODY_BYTES, materializer)
                 .thenApply(HttpEntity.Strict::getData)
-                .thenCompose(body -> route.handler().handle(body.toArray(), client));
+                .thenCompose(body -> route.handler().handle(body.toArray(), client, RequestAuth.caller(request)));
     }
 
     private HttpResponse publicRoute(String path, boolean isGetOrHead) {

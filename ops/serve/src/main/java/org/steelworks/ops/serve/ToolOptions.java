@@ -22,6 +22,8 @@ record ToolOptions(
         JsonNode definitions, Map<String, RequestFields> callable, boolean required, boolean parallel, boolean legacy) {
     static final ToolOptions NONE = new ToolOptions(null, Map.of(), false, false, false);
 
+    private static final String ALLOWED = "allowed_tools";
+
     static ToolOptions of(RequestFields fields) {
         ArrayNode definitions = JsonNodeFactory.instance.arrayNode();
         Map<String, RequestFields> functions = new LinkedHashMap<>();
@@ -46,8 +48,16 @@ record ToolOptions(
         JsonNode choice = fields.ignore("tool_choice").node(field).orElse(TextNode.valueOf("auto"));
         boolean parallel = fields.flag("parallel_tool_calls");
         JsonNode templateTools = functions.isEmpty() ? null : definitions;
-        if (choice.isObject() && !choice.isEmpty()) {
-            return new ToolOptions(templateTools, forcedFunction(fields.object(field), functions), true, false, legacy);
+        if (choice.path("type").asText().equals(ALLOWED)) {
+            // The Responses API has these fields in the choice itself, and the chat API one level below.
+            RequestFields allowed = choice.has(ALLOWED) ? fields.object(field).object(ALLOWED) : fields.object(field);
+            allowed.rejectUnlessNeutral("mode", "send auto or required", Set.of("\"auto\"", "\"required\""));
+            Map<String, RequestFields> subset = new LinkedHashMap<>();
+            allowed.objects("tools").forEach(tool -> subset.putAll(namedFunction(tool, functions)));
+            functions.keySet().retainAll(subset.keySet());
+            choice = TextNode.valueOf(allowed.text("mode").orElse("auto"));
+        } else if (choice.isObject() && !choice.isEmpty()) {
+            return new ToolOptions(templateTools, namedFunction(fields.object(field), functions), true, false, legacy);
         }
         return switch (choice.isContainerNode() && choice.isEmpty() ? "auto" : choice.asText()) {
             case "none", "false" -> new ToolOptions(templateTools, Map.of(), false, false, legacy);
@@ -62,7 +72,8 @@ record ToolOptions(
                         legacy);
             case "required", "any" -> {
                 if (functions.isEmpty()) {
-                    throw ApiError.invalid(field, field + " requires a call, but tools is empty: give a function");
+                    throw ApiError.invalid(
+                            field, field + " requires a call, but no tool is given or allowed: give a function");
                 }
                 // Small models tend to repeat a forced tool call, so parallel calls must be requested explicitly.
                 yield new ToolOptions(templateTools, functions, true, parallel && !legacy, legacy);
@@ -89,9 +100,10 @@ record ToolOptions(
         }
     }
 
-    private static Map<String, RequestFields> forcedFunction(
+    private static Map<String, RequestFields> namedFunction(
             RequestFields choice, Map<String, RequestFields> functions) {
-        choice.rejectUnlessNeutral("type", "name one function, or send none, auto or required", Set.of("\"function\""));
+        choice.rejectUnlessNeutral(
+                "type", "name one function, or send none, auto, required or allowed_tools", Set.of("\"function\""));
         RequestFields function = choice.node("function").isPresent() ? choice.object("function") : choice;
         String name = function.name();
         if (!functions.containsKey(name)) {

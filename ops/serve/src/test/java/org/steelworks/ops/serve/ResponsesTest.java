@@ -125,6 +125,8 @@ class ResponsesTest {
                 .containsExactly("Hm.", "At six.");
         assertThat(response.path("status").asText()).isEqualTo("completed");
         assertThat(response.path("store").asBoolean(true)).isFalse();
+        assertThat(response.at("/output/1/content/0/logprobs").isArray()).isTrue();
+        assertThat(respond("'input':'hi'").at("/text/format/type").asText()).isEqualTo("text");
         assertThat(response.at("/metadata/a").asText()).isEqualTo("b");
         assertThat(response.at("/usage/input_tokens").asInt())
                 .isEqualTo("user:hi".length() + 1 + "assistant:".length());
@@ -180,6 +182,75 @@ class ResponsesTest {
                         .at("/output/1/name")
                         .asText())
                 .isEqualTo("tide");
+    }
+
+    private String nextTurn(JsonNode response, boolean byReference) {
+        List<String> items = new ArrayList<>();
+        response.path("output")
+                .forEach(item -> items.add(
+                        byReference ? "{'type':'item_reference','id':" + item.get("id") + "}" : item.toString()));
+        return "'input':[{'role':'user','content':'hi'}," + String.join(",", items)
+                + ",{'role':'user','content':'and?'}]";
+    }
+
+    @Test
+    void shouldReadAReferenceAsTheItemOfAnEarlierResponse() throws Exception {
+        String fields = "'model':'calls','input':'hi'," + TOOLS;
+        List<JsonNode> stream = events(fields);
+        for (JsonNode first : List.of(
+                JSON.readTree(post(PATH, 200, fields)),
+                stream.get(stream.size() - 1).path("response"))) {
+            assertThat(JSON.readTree(post(PATH, 200, nextTurn(first, true))).path("usage"))
+                    .isEqualTo(JSON.readTree(post(PATH, 200, nextTurn(first, false)))
+                            .path("usage"));
+        }
+        JsonNode unstored = JSON.readTree(post(PATH, 200, "'input':'hi','store':false"));
+        assertThat(post(PATH, 400, nextTurn(unstored, true))).contains("input[1].id", "store: false");
+    }
+
+    @Test
+    void shouldCallOnlyTheAllowedTools() throws Exception {
+        String tools = "'model':'calls','input':'hi','tools':[{'type':'function'," + FUNCTION
+                + "},{'type':'function','name':'wind'}],";
+        String choice = "'tool_choice':{'type':'allowed_tools','mode':'%s','tools':[{'type':'function','name':'%s'}]}";
+
+        assertThat(respond(tools + choice.formatted("auto", "tide"))
+                        .path("output")
+                        .findValuesAsText("name"))
+                .containsOnly("tide");
+        assertThat(respond(tools + choice.formatted("auto", "wind"))
+                        .path("output")
+                        .findValuesAsText("name"))
+                .isEmpty();
+        assertThat(respond(tools + choice.formatted("required", "wind"))
+                        .path("output")
+                        .findValuesAsText("name"))
+                .containsExactly("wind");
+        assertThat(post(PATH, 400, tools + choice.formatted("auto", "rain"))).contains("tool_choice.tools[0].name");
+        assertThat(post(
+                        "/v1/chat/completions",
+                        200,
+                        "'messages':[{'role':'user','content':'hi'}],'tools':[{'type':'function','function':{"
+                                + FUNCTION
+                                + "}},{'type':'function','function':{'name':'wind'}}],'tool_choice':{'type':'allowed_tools','allowed_tools':"
+                                + "{'mode':'required','tools':[{'type':'function','function':{'name':'wind'}}]}}"))
+                .contains("\"name\":\"wind\"");
+    }
+
+    @Test
+    void shouldRefuseARequestFarBeyondTheContextByItsSize() throws Exception {
+        String messages = "[" + "{'role':'user','content':'a'},".repeat(49_999) + "{'role':'user','content':'a'}]";
+        String text = "'" + "a".repeat(4_000_000) + "'";
+
+        assertThat(post(PATH, 400, "'input':" + messages))
+                .contains("50000 entries in input", "context_length_exceeded");
+        assertThat(post("/v1/chat/completions", 400, "'messages':" + messages)).contains("50000 entries in messages");
+        assertThat(post(PATH, 400, "'input':" + text)).contains("characters in input");
+        assertThat(post("/v1/completions", 400, "'prompt':" + text)).contains("4000000 characters in prompt");
+        assertThat(post(PATH, 400, "'input':'hi','tools':[{'name':'a','description':" + text + "}]"))
+                .contains("characters in tools");
+        assertThat(post(PATH, 400, "'input':'hi','metadata':{'a':" + text + "}"))
+                .contains("metadata has over");
     }
 
     @Test
