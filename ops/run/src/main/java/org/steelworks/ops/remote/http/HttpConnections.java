@@ -79,6 +79,8 @@ public final class HttpConnections {
         }
         if (choice.user() != null && choice.proxy().type() == Proxy.Type.HTTP) {
             logIn(connection, choice);
+        } else if (choice.user() != null) {
+            SocksLogins.add(choice);
         }
         connection.setInstanceFollowRedirects(false);
         connection.setConnectTimeout(Math.min(CONNECT_MS, timeoutMs));

@@ -66,13 +66,13 @@ public record ProxyChoice(Proxy proxy, String user, String password, boolean exe
 
     /** An entry of {@code no_proxy} is {@code *}, a domain with its subdomains, {@code host:port} or an IPv4 network. */
     private static boolean matchesNoProxy(String entry, URI target) {
-        String host = target.getHost().toLowerCase(Locale.ROOT);
+        String host = target.getHost().toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
         if (entry.matches(IPV4 + "/([12]?[0-9]|3[0-2])") && host.matches(IPV4)) {
             int slash = entry.indexOf('/');
             int hostBits = 32 - Integer.parseInt(entry.substring(slash + 1));
             return ipv4ToLong(entry.substring(0, slash)) >> hostBits == ipv4ToLong(host) >> hostBits;
         }
-        String domain = "." + entry.toLowerCase(Locale.ROOT).replaceFirst("^\\*?\\.", "");
+        String domain = "." + entry.toLowerCase(Locale.ROOT).replaceAll("^\\*?\\.|\\.$", "");
         return entry.equals("*") || ("." + host).endsWith(domain) || ("." + host + ":" + port(target)).endsWith(domain);
     }
 

@@ -1,9 +1,11 @@
 package org.steelworks.ops.remote.s3;
 
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.util.HashMap;
 import java.util.Map;
 import org.steelworks.core.hub.HubException;
@@ -23,6 +25,10 @@ final class ProxiedHttp implements SdkHttpClient {
     private final Apache5HttpClient.Builder builder;
     private final Map<String, String> environment;
     private final Map<ProxyChoice, SdkHttpClient> clients = new HashMap<>();
+
+    interface Resolver {
+        InetAddress resolve(String host) throws UnknownHostException;
+    }
 
     ProxiedHttp(Apache5HttpClient.Builder builder, Map<String, String> environment) {
         this.builder = builder;
@@ -52,11 +58,29 @@ final class ProxiedHttp implements SdkHttpClient {
                 .useSystemPropertyValues(!proxied && !choice.exempt());
         if (proxied && choice.proxy().address() instanceof InetSocketAddress address) {
             configuration
-                    .endpoint(URI.create("http://" + address.getHostString() + ":" + address.getPort()))
+                    .endpoint(endpoint(address, InetAddress::getByName))
                     .username(choice.user())
                     .password(choice.password());
         }
         return configuration.build();
+    }
+
+    /** A name with an underscore is no host of a URI, so the SDK would silently use no proxy. It gets the address. */
+    static URI endpoint(InetSocketAddress proxy, Resolver resolver) {
+        URI named = URI.create("http://" + proxy.getHostString() + ":" + proxy.getPort());
+        if (named.getHost() != null) {
+            return named;
+        }
+        try {
+            String address = resolver.resolve(proxy.getHostString()).getHostAddress();
+            return URI.create(
+                    "http://" + (address.contains(":") ? "[" + address + "]" : address) + ":" + proxy.getPort());
+        } catch (UnknownHostException e) {
+            throw new UncheckedIOException(new HubException(
+                    HubException.Kind.FAILED,
+                    "the proxy " + proxy.getHostString() + " is an unknown host",
+                    "correct the proxy variable or unset it"));
+        }
     }
 
     @Override

@@ -5,14 +5,13 @@ import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
-import javax.net.ssl.TrustManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.hub.HubException;
@@ -101,21 +100,13 @@ final class Requests implements AutoCloseable {
                 .maxConnections(MAX_CONCURRENT)
                 .connectionTimeout(CONNECT_TIMEOUT)
                 .socketTimeout(settings.idleTimeout());
-        settings.firstVariable("AWS_CA_BUNDLE")
-                .map(Requests::trustManagers)
-                .ifPresent(managers -> builder.tlsTrustManagersProvider(() -> managers));
-        return builder;
-    }
-
-    private static TrustManager[] trustManagers(String bundle) {
         try {
-            return TrustedCertificates.fromBundle(Path.of(bundle));
-        } catch (IOException | GeneralSecurityException e) {
-            throw new IllegalArgumentException(
-                    "AWS_CA_BUNDLE names " + bundle
-                            + ", which is not a readable file of PEM certificates: correct the variable or unset it",
-                    e);
+            TrustedCertificates.fromEnvironment(settings.environment(), List.of("AWS_CA_BUNDLE"))
+                    .ifPresent(managers -> builder.tlsTrustManagersProvider(() -> managers));
+        } catch (HubException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
         }
+        return builder;
     }
 
     private static AwsCredentialsProvider credentials(S3Settings settings) {

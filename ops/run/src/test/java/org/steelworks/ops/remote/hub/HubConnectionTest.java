@@ -3,10 +3,18 @@ package org.steelworks.ops.remote.hub;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.InputStream;
+import java.net.InetAddress;
 import java.net.Proxy;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
+import org.steelworks.ops.remote.http.HttpConnections;
 import org.steelworks.ops.remote.http.ProxyChoice;
 import org.steelworks.ops.remote.http.TunnelProxy;
 
@@ -61,9 +70,51 @@ class HubConnectionTest {
         }
     }
 
+    @Test
+    void trustsTheCertificatesInSslCertDir() throws Exception {
+        Path certificates = Files.createDirectory(folder.resolve("certificates"));
+        try (LocalHub server = new LocalHub(TunnelProxy.selfSigned(certificates.resolve("0123abcd.0")))) {
+            server.push("main", LocalHub.FIRST_COMMIT, LocalHub.tinyModel(folder.resolve("model")));
+
+            assertThat(fetch(server, "SSL_CERT_DIR", folder.resolve("missing") + ":" + certificates))
+                    .isDirectory();
+        }
+    }
+
+    @Test
+    void logsInToASocksProxy() throws Exception {
+        try (ServerSocket proxy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            FutureTask<String> login = new FutureTask<>(() -> {
+                try (Socket client = proxy.accept()) {
+                    InputStream in = client.getInputStream();
+                    // RFC 1928 and RFC 1929: each field follows a version or a length.
+                    in.skipNBytes(1);
+                    in.skipNBytes(in.read());
+                    client.getOutputStream().write(new byte[] {5, 2});
+                    in.skipNBytes(1);
+                    String user = new String(in.readNBytes(in.read()), StandardCharsets.UTF_8);
+                    String password = new String(in.readNBytes(in.read()), StandardCharsets.UTF_8);
+                    client.getOutputStream().write(new byte[] {1, 1});
+                    return user + " " + password;
+                }
+            });
+            new Thread(login).start();
+            HttpConnections connections = new HttpConnections(
+                    Map.of("all_proxy", "socks5://ann:p%40ss@127.0.0.1:" + proxy.getLocalPort()),
+                    Duration.ofSeconds(20));
+
+            assertThatThrownBy(connections.open(URI.create("http://" + TunnelProxy.HOST))::connect)
+                    .hasMessageContaining("SOCKS");
+            assertThat(login.get()).isEqualTo("ann p@ss");
+        }
+    }
+
     @ParameterizedTest
     @CsvSource({
         "'', https://hub.example, true",
+        "'', https://hub.example., true",
+        "hub.example, https://hub.example., false",
+        "hub.example., https://hub.example, false",
         "*, https://hub.example, false",
         "'other, .example', https://hub.example, false",
         "hub.example, https://cdn.hub.example, false",

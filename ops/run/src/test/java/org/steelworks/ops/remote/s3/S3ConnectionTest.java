@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,6 +72,19 @@ class S3ConnectionTest {
             first.publishFolder("pack", S3Progress.NONE);
         }
         assertThat(server.objects()).containsOnlyKeys(bucket + "/out/index.json");
+    }
+
+    @Test
+    void shouldGiveTheSdkTheAddressOfAProxyWhoseNameHasAnUnderscore() {
+        InetSocketAddress proxy = InetSocketAddress.createUnresolved("web_proxy", 3128);
+
+        assertThat(ProxiedHttp.endpoint(proxy, name -> InetAddress.getByAddress(new byte[] {127, 0, 0, 9})))
+                .hasHost("127.0.0.9")
+                .hasPort(3128);
+        assertThatThrownBy(() -> ProxiedHttp.endpoint(proxy, name -> {
+                    throw new UnknownHostException(name);
+                }))
+                .hasMessageContaining("the proxy web_proxy is an unknown host");
     }
 
     @ParameterizedTest
