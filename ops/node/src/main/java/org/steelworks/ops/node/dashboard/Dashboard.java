@@ -132,7 +132,10 @@ public final class Dashboard {
 
     private static Endpoint asset(String name, String resource, ContentType type) {
         byte[] bytes = Resources.bytes(Dashboard.class, resource);
-        return Endpoint.get("/ui/" + name, null, call -> completed(Responses.bytes(200, type, bytes)));
+        HttpResponse response = Responses.bytes(200, type, bytes)
+                .removeHeader("Cache-Control")
+                .addHeader(RawHeader.create("Cache-Control", "max-age=86400"));
+        return Endpoint.get("/ui/" + name, null, call -> completed(response));
     }
 
     private static CompletionStage<HttpResponse> completed(HttpResponse response) {

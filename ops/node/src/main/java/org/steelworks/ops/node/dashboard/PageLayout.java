@@ -5,6 +5,9 @@ import org.steelworks.core.html.Html;
 
 /** The layout shared by all pages: head, navigation, language switch and connection status. */
 final class PageLayout {
+    /** A browser may keep the assets, because each start of a node gives them new addresses. */
+    private static final String ASSET_VERSION = Long.toString(System.currentTimeMillis(), Character.MAX_RADIX);
+
     private final Words words;
     private final Language language;
     private final String path;
@@ -37,13 +40,13 @@ final class PageLayout {
         html.open("meta", "charset", "utf-8");
         html.open("meta", "name", "viewport", "content", "width=device-width, initial-scale=1");
         html.element("title", title + " · Steelworks");
-        html.open("link", "rel", "icon", "href", "/ui/icon.svg", "type", "image/svg+xml");
-        html.open("link", "rel", "stylesheet", "href", "/ui/steel.css");
-        html.element("script", "", "src", "/ui/steel.js", "defer", "");
+        html.open("link", "rel", "icon", "href", asset("icon.svg"), "type", "image/svg+xml");
+        html.open("link", "rel", "stylesheet", "href", asset("steel.css"));
+        html.element("script", "", "src", asset("steel.js"), "defer", "");
         if (charts) {
-            html.open("link", "rel", "stylesheet", "href", "/ui/uplot.css");
-            html.element("script", "", "src", "/ui/uplot.js", "defer", "");
-            html.element("script", "", "src", "/ui/charts.js", "defer", "");
+            html.open("link", "rel", "stylesheet", "href", asset("uplot.css"));
+            html.element("script", "", "src", asset("uplot.js"), "defer", "");
+            html.element("script", "", "src", asset("charts.js"), "defer", "");
         }
         html.close("head");
         html.open(
@@ -88,7 +91,7 @@ final class PageLayout {
 
     private void renderHeader(Html html, boolean live) {
         html.open("header", "class", "top").open("a", "href", "/", "class", "brand");
-        html.open("img", "src", "/ui/icon.svg", "alt", "", "width", "26", "height", "26");
+        html.open("img", "src", asset("icon.svg"), "alt", "", "width", "26", "height", "26");
         html.element("span", "Steelworks").close("a");
         if (live) {
             html.open("nav", "aria-label", words.translate("nav.label"));
@@ -108,6 +111,10 @@ final class PageLayout {
         String switchUrl = path + (path.contains("?") ? "&" : "?") + "lang=" + other.tag();
         html.element("a", other.nativeName(), "href", switchUrl, "lang", other.tag(), "class", "tongue");
         html.close("header");
+    }
+
+    private static String asset(String name) {
+        return "/ui/" + name + "?v=" + ASSET_VERSION;
     }
 
     private void link(Html html, String href, String text) {

@@ -27,7 +27,7 @@ import org.steelworks.ops.run.curves.SampleSteps;
  */
 @Timeout(900)
 class DashboardTimings {
-    private static final int ROUNDS = 7;
+    private static final int ROUNDS = 11;
 
     /** Resolves with the time since the navigation began, once an element has been painted. */
     private static final String PAINTED =
@@ -118,12 +118,18 @@ class DashboardTimings {
     void measureTree() throws Exception {
         try (TestBrowser browser = new TestBrowser();
                 RunningServer server = new RunningServer(folder)) {
+            BrowserSession visit = browser.newSession("en-GB", 1440, 900);
+            visit.signIn(server.url(), server.admin);
+            print("empty cluster", i -> load(visit.page(), server.url() + "/ui/cluster", "#actors"));
             LargeCluster cluster = new LargeCluster(server.board::tell, folder.toString());
             cluster.reportAll();
             cluster.reportMachines();
-            BrowserSession visit = browser.newSession("en-GB", 1440, 900);
-            visit.signIn(server.url(), server.admin);
             print("tree of 128 machines", i -> load(visit.page(), server.url() + "/ui/cluster", "#actors .failure"));
+            // An open page asks twice a second, so this is about one minute of use.
+            for (int i = 0; i < 120; i++) {
+                visit.page().request().get(server.url() + "/ui/cluster");
+            }
+            print("the same, in use", i -> load(visit.page(), server.url() + "/ui/cluster", "#actors .failure"));
             visit.closeAndVerify(server.url());
         }
     }

@@ -60,11 +60,14 @@ class PreprocessingPageTest {
                 new ChartPanels.Run(null, new StepMetrics(0, Map.of()), List.of(), "", List.of()),
                 List.of(lost),
                 List.of(new OperatorCounts.Count("text_length_filter", 4321, 4000, 0, 2.0)),
-                Map.of(),
+                Map.of("prepare.in", "[\"s3://ann:canary@store/<texts>\"]"),
                 PageRequest.EMPTY,
                 Completions.NONE,
                 null);
 
+        assertThat(page)
+                .contains("prepare.in: ", "(left out)@store/&lt;texts&gt;")
+                .doesNotContain("canary");
         assertThat(page)
                 .contains(
                         "57", "of 1\u202f234", "1.3 MB", "of 10.0 MB", "1:01", "4\u202f321", "4\u202f000 of them kept")

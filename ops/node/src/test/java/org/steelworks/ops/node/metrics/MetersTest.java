@@ -22,6 +22,29 @@ class MetersTest {
             0, 0, List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), Map.of(), List.of(), List.of());
 
     @Test
+    void shouldCountTheBranchesOfTheTreeByCondition() {
+        ActorView stuck =
+                new ActorView("/user/a", "feed", "n1", ActorView.State.BUSY, 0, 0, 1, null, 0, 0, 0, "j", 60_000);
+        ClusterSnapshot snapshot = new ClusterSnapshot(
+                2,
+                1,
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(stuck),
+                List.of(),
+                List.of(),
+                Map.of(),
+                List.of(),
+                List.of());
+
+        assertThat(new Meters().scrape(snapshot))
+                .contains(
+                        "steel_actors{condition=\"stuck\",job=\"j\",node=\"n1\",role=\"feed\"} 1.0",
+                        "steel_database_accepting 0.0");
+    }
+
+    @Test
     void shouldExportTheExpectedMetricNamesAndValues() {
         Meters meters = new Meters();
         meters.onStep("pretrain-0001", SampleSteps.of(7, Map.of("data_wait", 0.125)));

@@ -11,6 +11,8 @@ final class BlockWriter {
     private static final int STEP = CurveAxis.STEP.ordinal();
     private static final int TOKENS = CurveAxis.TOKENS.ordinal();
     private static final int SECONDS = CurveAxis.SECONDS.ordinal();
+    private static final double NO_WAIT = StepMetrics.defaultOf(MetricNames.DATA_WAIT);
+    private static final double FIRST_CHAPTER = StepMetrics.defaultOf(JsonLinesFile.CHAPTER);
 
     private final MetricsLine line;
     private final int totalTokens;
@@ -82,10 +84,10 @@ final class BlockWriter {
             }
         }
         if (!hasWait) {
-            block.add(dataWait, step, StepMetrics.defaultOf(MetricNames.DATA_WAIT));
+            block.add(dataWait, step, NO_WAIT);
         }
         if (!hasChapter) {
-            block.add(chapter, step, StepMetrics.defaultOf(JsonLinesFile.CHAPTER));
+            block.add(chapter, step, FIRST_CHAPTER);
         }
         block.addLine(end, after);
     }
