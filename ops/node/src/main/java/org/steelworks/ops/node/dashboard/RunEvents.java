@@ -5,6 +5,7 @@ import static org.steelworks.core.json.Mappers.JSON;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -75,8 +76,7 @@ final class RunEvents {
                 .toList());
         Map<String, Integer> onBoard = new HashMap<>();
         events.forEach(event -> onBoard.merge(untimed(event), 1, Integer::sum));
-        for (String line :
-                Dashboard.read(job, List.<String>of(), dir -> followed(dir).lines())) {
+        for (String line : Dashboard.read(job, List.<String>of(), this::lines)) {
             RunEvent event = parse(line, id);
             if (event != null && onBoard.merge(untimed(event), -1, Integer::sum) < 0) {
                 events.add(event);
@@ -86,8 +86,13 @@ final class RunEvents {
         return events;
     }
 
-    private Followed followed(Path run) {
-        return files.computeIfAbsent(run.toString(), key -> new Followed(run.resolve("events.jsonl")));
+    /** A link counts as a missing file, because the job's owner may have made it. */
+    private List<String> lines(Path run) throws IOException {
+        Path file = run.resolve("events.jsonl");
+        return Files.isSymbolicLink(file)
+                ? List.of()
+                : files.computeIfAbsent(run.toString(), key -> new Followed(file))
+                        .lines();
     }
 
     /** The board and the file take the time of an event separately. */

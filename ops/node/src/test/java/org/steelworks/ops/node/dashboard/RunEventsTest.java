@@ -54,5 +54,9 @@ class RunEventsTest {
                 .filteredOn(event -> !event.type().equals("audited"))
                 .map(event -> event.timeMs() + " " + event.reason())
                 .containsExactly("9001 killed", "2 killed", "1 设备");
+
+        Files.createSymbolicLink(
+                run.resolve("events.jsonl"), Files.move(run.resolve("events.jsonl"), folder.resolve("private")));
+        assertThat(new RunEvents().of(job, snapshot)).containsExactly(onBoard);
     }
 }

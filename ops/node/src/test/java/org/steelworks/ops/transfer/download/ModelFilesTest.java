@@ -25,7 +25,7 @@ class ModelFilesTest {
         Path out = Files.createDirectory(folder.resolve("out"));
 
         try (ArchiveContents contents = new ArchiveContents()) {
-            new ModelFiles("tiny", DType.BF16, Map.of(), true).addTo(contents, "out", new JobFolder(run));
+            new ModelFiles("tiny", DType.BF16, null, Map.of(), true).addTo(contents, "out", new JobFolder(run));
             for (ExportFile file : contents.files()) {
                 ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
                 file.content().read(0, bytes);
