@@ -103,8 +103,7 @@ final class ActiveRuns {
                         updates,
                         () -> run,
                         confined));
-        ActorRef<RunCommand> actor = context.spawnAnonymous(
-                ActorHealth.monitored("job run", id.value(), whole), ActorHealth.blockingProps());
+        ActorRef<RunCommand> actor = context.spawnAnonymous(launcher.monitored(id, whole), ActorHealth.blockingProps());
         context.watch(actor);
         jobByActor.put(actor, id);
         slots.put(id, new RunSlot(number, restarts, stepAtRestart, job.minWorkers(), actor, updates));

@@ -89,4 +89,9 @@ public interface RunLauncher {
             return Behaviors.stopped();
         });
     }
+
+    /** Wraps the behaviour of a job's whole run, from its download to its end. */
+    default Behavior<RunCommand> monitored(JobId job, Behavior<RunCommand> run) {
+        return run;
+    }
 }

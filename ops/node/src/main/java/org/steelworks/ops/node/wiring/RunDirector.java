@@ -8,6 +8,7 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.Behavior;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.device.Finding;
+import org.steelworks.core.health.ActorHealth;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.io.Daemons;
@@ -53,6 +54,11 @@ record RunDirector(
         DownloadHost.Copies copies,
         boolean waitsForFolders)
         implements RunLauncher {
+
+    @Override
+    public Behavior<RunCommand> monitored(JobId job, Behavior<RunCommand> run) {
+        return ActorHealth.monitored("job run", job.value(), run);
+    }
 
     @Override
     public Behavior<RunCommand> launch(RunRequest request) {
