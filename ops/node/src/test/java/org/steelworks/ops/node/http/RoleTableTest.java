@@ -46,6 +46,9 @@ class RoleTableTest {
             anyone    POST /ui/login
             anyone    GET /ui/steel.css
             anyone    GET /ui/steel.js
+            anyone    GET /ui/charts.js
+            anyone    GET /ui/uplot.css
+            anyone    GET /ui/uplot.js
             anyone    GET /ui/icon.svg
             viewer    GET /
             viewer    GET /ui/cluster
@@ -54,12 +57,14 @@ class RoleTableTest {
             viewer    GET /metrics
             viewer    GET /api/v1/status
             viewer    GET /api/v1/actors
+            viewer    GET /api/v1/actors/tree
             viewer    GET /api/v1/events
             viewer    GET /api/v1/jobs
             viewer    GET /api/v1/jobs/{id}
             viewer    GET /api/v1/jobs/{id}/logs
             viewer    GET /api/v1/jobs/{id}/metrics
             viewer    GET /api/v1/jobs/{id}/metrics.jsonl
+            viewer    GET /api/v1/jobs/{id}/curves
             viewer    GET /api/v1/jobs/{id}/scores
             viewer    GET /api/v1/jobs/{id}/recipe
             viewer    GET /api/v1/usage
