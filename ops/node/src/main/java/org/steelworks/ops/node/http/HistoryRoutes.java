@@ -176,7 +176,7 @@ public final class HistoryRoutes {
                 : jobs.recipe(job.id())
                         .thenApplyAsync(
                                 text -> {
-                                    Map<String, String> values = RecipeColumns.valuesOf(text, folder(job));
+                                    Map<String, String> values = RecipeColumns.valuesOf(text, Path.of(job.dir()));
                                     // A run decides some keys when it starts.
                                     if (job.step() > 0) {
                                         recipeValues.put(job.id(), values);
