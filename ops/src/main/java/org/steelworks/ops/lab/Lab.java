@@ -11,6 +11,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.io.Disk;
+import org.steelworks.ops.platform.machine.LinkRate;
 
 /**
  * Emulates a network of machines on one host with Linux namespaces. Each machine has its own address, {@code /dev/shm}
@@ -25,6 +26,10 @@ public final class Lab implements AutoCloseable {
     private static final String DROP_PRIORITY = "77";
     /** The priority of the local-address rule. It is moved from its default of 0 so that the drop rules come first. */
     private static final String LOCAL_PRIORITY = "78";
+    /** The rate limiter's assumed timer frequency. A burst must cover the traffic of one tick. */
+    private static final long TICKS_PER_SECOND = 100;
+
+    private static final long MIN_BURST = 64 << 10;
 
     /** A script that hides the other machines' folders and mounts an empty {@code /dev/shm}. */
     private static final String ISOLATE_FOLDERS_SCRIPT =
@@ -165,8 +170,13 @@ public final class Lab implements AutoCloseable {
         List<String> command =
                 new ArrayList<>(List.of("tc", "-n", namespace, "qdisc", "replace", "dev", device, "root"));
         command.addAll(List.of("tbf", "rate", rate.bitsPerSecond() + "bit"));
-        command.addAll(List.of("burst", String.valueOf(rate.burst()), "latency", "50ms"));
+        command.addAll(List.of("burst", String.valueOf(burst(rate)), "latency", "50ms"));
         run(command.toArray(String[]::new));
+    }
+
+    /** Returns the token bucket's size in bytes. */
+    static long burst(LinkRate rate) {
+        return Math.max(MIN_BURST, rate.bitsPerSecond() / Byte.SIZE / TICKS_PER_SECOND);
     }
 
     /** Drops incoming UDP and TCP packets for a port range, like a firewall. */

@@ -26,6 +26,7 @@ import org.steelworks.ops.admin.join.CertificateAuthority;
 import org.steelworks.ops.admin.join.JobStorage;
 import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.node.process.WorkerProcesses;
+import org.steelworks.ops.platform.machine.LinkRate;
 
 /**
  * A cluster on the machines of a {@link Lab}. By default the first machine is the control node, with the jobs and the

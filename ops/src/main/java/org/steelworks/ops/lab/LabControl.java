@@ -12,6 +12,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.steelworks.core.io.Daemons;
+import org.steelworks.ops.platform.machine.LinkRate;
 
 /**
  * Lets other processes control a lab through a Unix socket in its folder. A request is one line with an action, a

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.platform.machine.LinkRate;
 
 /**
  * Tests the file system isolation and network faults of a {@link Lab}, by running commands on its simulated machines.

@@ -1,7 +1,7 @@
 package org.steelworks.ops.cli.lab;
 
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.lab.LinkRate;
+import org.steelworks.ops.platform.machine.LinkRate;
 import picocli.CommandLine.Option;
 
 /** The option for a machine's bandwidth limit. */

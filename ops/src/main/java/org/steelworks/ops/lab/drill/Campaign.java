@@ -10,8 +10,8 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.steelworks.ops.lab.LabCluster;
-import org.steelworks.ops.lab.LinkRate;
 import org.steelworks.ops.node.process.Signals;
+import org.steelworks.ops.platform.machine.LinkRate;
 
 /**
  * Injects planned faults into a lab cluster during training and measures the recovery time of each. Not thread-safe.

@@ -23,7 +23,7 @@ import org.steelworks.gpu.plan.OverheadPlan;
 import org.steelworks.gpu.plan.ThroughputPlan;
 import org.steelworks.gpu.plan.TrafficPlan;
 import org.steelworks.gpu.tensor.DeviceMissingException;
-import org.steelworks.ops.lab.LinkRate;
+import org.steelworks.ops.platform.machine.LinkRate;
 import org.steelworks.ops.platform.machine.MachineFacts;
 import org.steelworks.ops.run.data.SourceEpochs;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;

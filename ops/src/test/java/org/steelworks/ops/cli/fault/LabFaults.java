@@ -18,9 +18,9 @@ import org.steelworks.ops.cli.LabRun;
 import org.steelworks.ops.cli.TrainedRun;
 import org.steelworks.ops.cli.WatchedRun;
 import org.steelworks.ops.lab.LabCluster;
-import org.steelworks.ops.lab.LinkRate;
 import org.steelworks.ops.lab.drill.DrillRun;
 import org.steelworks.ops.node.process.Signals;
+import org.steelworks.ops.platform.machine.LinkRate;
 
 /**
  * The fault scenarios of {@link FailureMatrixSystemTest}, for three machines that each have a control node and a

@@ -13,8 +13,8 @@ import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.cli.LabRun;
 import org.steelworks.ops.cli.TrainedRun;
 import org.steelworks.ops.cli.WatchedRun;
-import org.steelworks.ops.lab.LinkRate;
 import org.steelworks.ops.lab.drill.DrillRun;
+import org.steelworks.ops.platform.machine.LinkRate;
 
 /** Tests training while one of three machines has a slow link. The fast counterpart is {@code SlowLinkSimulationTest}. */
 @Tag("long")

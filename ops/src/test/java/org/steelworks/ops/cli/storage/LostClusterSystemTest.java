@@ -36,8 +36,8 @@ import org.steelworks.ops.cli.SteelProcess;
 import org.steelworks.ops.cli.TinyRun;
 import org.steelworks.ops.cli.TrainedRun;
 import org.steelworks.ops.lab.LabCluster;
-import org.steelworks.ops.lab.LinkRate;
 import org.steelworks.ops.lab.Relay;
+import org.steelworks.ops.platform.machine.LinkRate;
 import org.steelworks.ops.remote.s3.S3Server;
 import org.steelworks.ops.remote.s3.S3Storage;
 

@@ -1,4 +1,4 @@
-package org.steelworks.ops.lab;
+package org.steelworks.ops.platform.machine;
 
 import java.util.Locale;
 import java.util.Map;
@@ -10,10 +10,6 @@ public record LinkRate(long bitsPerSecond) {
     private static final Pattern RATE_PATTERN = Pattern.compile(
             "([0-9]{1,6}(?:\\.[0-9]{1,3})?) ?([kmgt])(?:bits?(?:/s)?|bps|b/s)", Pattern.CASE_INSENSITIVE);
     private static final Map<String, Double> UNITS = Map.of("k", 1e3, "m", 1e6, "g", 1e9, "t", 1e12);
-    /** The rate limiter's assumed timer frequency. A burst must cover the traffic of one tick. */
-    private static final long TICKS_PER_SECOND = 100;
-
-    private static final long MIN_BURST = 64 << 10;
 
     /** @throws IllegalArgumentException if the text is not a rate; the message shows the expected format */
     public static LinkRate of(String text) {
@@ -30,11 +26,6 @@ public record LinkRate(long bitsPerSecond) {
 
     public double bytesPerSecond() {
         return bitsPerSecond / (double) Byte.SIZE;
-    }
-
-    /** Returns the token bucket's size in bytes. */
-    long burst() {
-        return Math.max(MIN_BURST, bitsPerSecond / Byte.SIZE / TICKS_PER_SECOND);
     }
 
     /** Formats the rate without spaces, in a form that {@link #of} parses. */

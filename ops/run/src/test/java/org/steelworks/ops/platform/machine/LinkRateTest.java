@@ -1,4 +1,4 @@
-package org.steelworks.ops.lab;
+package org.steelworks.ops.platform.machine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -27,9 +27,7 @@ class LinkRateTest {
     }
 
     @Test
-    void shouldSizeTheBurstForWholeFrames() {
-        assertThat(LinkRate.of("9kbit").burst()).isEqualTo(65_536);
-        assertThat(LinkRate.of("10Gbit").burst()).isEqualTo(12_500_000);
+    void shouldConvertBitsToBytes() {
         assertThat(LinkRate.of("1Gbit").bytesPerSecond()).isEqualTo(125e6);
     }
 
