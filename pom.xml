@@ -27,6 +27,7 @@
     <module>ops/run</module>
     <module>ops/node</module>
     <module>ops/serve</module>
+    <module>ops/lab</module>
     <module>ops</module>
   </modules>
 
@@ -109,6 +110,7 @@
       <dependency><groupId>org.steelworks</groupId><artifactId>node</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>serve</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>serve</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+      <dependency><groupId>org.steelworks</groupId><artifactId>lab</artifactId><version>${project.version}</version></dependency>
 
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-persistence-jdbc_2.13</artifactId><version>${pekko-jdbc.version}</version></dependency>
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http_2.13</artifactId><version>${pekko-http.version}</version></dependency>

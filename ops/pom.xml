@@ -10,12 +10,13 @@
   </parent>
   <artifactId>ops</artifactId>
   <name>Steelworks ops</name>
-  <description>The command line, its workflows, test clusters and benchmarks</description>
+  <description>The command line and its workflows</description>
 
   <dependencies>
     <dependency><groupId>org.steelworks</groupId><artifactId>run</artifactId></dependency>
     <dependency><groupId>org.steelworks</groupId><artifactId>node</artifactId></dependency>
     <dependency><groupId>org.steelworks</groupId><artifactId>serve</artifactId></dependency>
+    <dependency><groupId>org.steelworks</groupId><artifactId>lab</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
@@ -107,6 +108,8 @@
                     <root>${steel.root}/ops/node/src/test/java</root>
                     <root>${steel.root}/ops/serve/src/main/java</root>
                     <root>${steel.root}/ops/serve/src/test/java</root>
+                    <root>${steel.root}/ops/lab/src/main/java</root>
+                    <root>${steel.root}/ops/lab/src/test/java</root>
                     <root>${steel.root}/ops/src/main/java</root>
                     <root>${steel.root}/ops/src/test/java</root>
                   </compileSourceRoots>

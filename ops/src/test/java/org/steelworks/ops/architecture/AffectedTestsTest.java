@@ -80,7 +80,15 @@ class AffectedTestsTest {
                         .filter(module -> !module.equals("data-actors/text"))
                         .toList());
         assertThat(CiScript.run("affected-tests.sh", Path.of(".."), "with_dependents data-actors/text"))
-                .containsExactly("data-actors/text", "data-actors", "eval", "ops/run", "ops/node", "ops/serve", "ops");
+                .containsExactly(
+                        "data-actors/text",
+                        "data-actors",
+                        "eval",
+                        "ops/run",
+                        "ops/node",
+                        "ops/serve",
+                        "ops/lab",
+                        "ops");
     }
 
     @Test

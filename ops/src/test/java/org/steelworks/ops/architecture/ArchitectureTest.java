@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.ops.lab.bench.BenchFailure;
 
 /** Enforces module dependencies and coding rules with ArchUnit. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -325,6 +326,17 @@ class ArchitectureTest {
                     .dependOnClassesThat()
                     .resideInAnyPackage(groups.subList(i, groups.size()).toArray(String[]::new)));
         }
+    }
+
+    @Test
+    void shouldUseTheLabOnlyInItsCommands() {
+        check(noClasses()
+                .that()
+                .resideOutsideOfPackages("org.steelworks.ops.lab..", "org.steelworks.ops.cli.lab..")
+                .should()
+                .dependOnClassesThat(resideInAPackage("org.steelworks.ops.lab..")
+                        // FailureMessage gives it an exit code.
+                        .and(not(type(BenchFailure.class)))));
     }
 
     @Test

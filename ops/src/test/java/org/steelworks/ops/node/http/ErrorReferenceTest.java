@@ -80,7 +80,8 @@ class ErrorReferenceTest {
     /** Finds codes that belong to none of the enums above. */
     private static Set<String> codesInSources() throws IOException {
         Set<String> codes = new TreeSet<>();
-        for (String module : List.of("cluster-core/model", "cluster-core", "ops/run", "ops/node", "ops/serve", "ops")) {
+        for (String module :
+                List.of("cluster-core/model", "cluster-core", "ops/run", "ops/node", "ops/serve", "ops/lab", "ops")) {
             try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
                     CODE.matcher(Files.readString(file)).results().forEach(match -> codes.add(match.group()));

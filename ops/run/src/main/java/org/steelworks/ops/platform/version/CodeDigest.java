@@ -33,6 +33,7 @@ final class CodeDigest {
             "ops.platform.version.CodeDigest",
             "ops.node.http.HttpSettings",
             "ops.serve.ServeServer",
+            "ops.lab.LabCluster",
             "ops.cli.SteelMain");
 
     /** Jar metadata, which depends on the packaging and not on the code. */
