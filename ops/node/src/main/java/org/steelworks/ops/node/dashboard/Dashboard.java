@@ -12,7 +12,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
@@ -66,8 +65,6 @@ public final class Dashboard {
     private static final ContentType SCRIPT = MediaTypes.applicationWithFixedCharset(
                     "javascript", HttpCharsets.UTF_8, "js")
             .toContentType();
-
-    private static final long RECIPE_TIMEOUT_S = 2;
 
     /** The page that signing in may lead to. Its query keeps a shared view. */
     private static final Pattern NEXT_PAGE = Pattern.compile("/(ui/[a-z0-9/-]{1,100})?(\\?[\\w=&%.,+$/-]{1,2000})?");
@@ -224,24 +221,12 @@ public final class Dashboard {
                             JobView job = findJob(snapshot, call);
                             return visibleCompletions(call, job)
                                     .thenCombineAsync(
-                                            recipe(job),
+                                            ShownRecipe.await(history.recipeValues(job), job.id(), call.requestId()),
                                             (completions, recipe) ->
                                                     page(call, 200, runPage(call, snapshot, job, completions, recipe)),
                                             blockingExecutor);
                         },
                         blockingExecutor);
-    }
-
-    /** The recipe comes from the scheduler. A page must also load while no scheduler answers. */
-    private CompletionStage<Map<String, String>> recipe(JobView job) {
-        return history.recipeValues(job)
-                .toCompletableFuture()
-                .copy()
-                .orTimeout(RECIPE_TIMEOUT_S, TimeUnit.SECONDS)
-                .exceptionally(failure -> {
-                    LOG.debug("The recipe of job {} is not shown on its page", job.id(), failure);
-                    return Map.of();
-                });
     }
 
     /** Completes with null if the run has completions that the caller may not read. They contain its prompts. */
@@ -253,7 +238,7 @@ public final class Dashboard {
     }
 
     private String runPage(
-            Call call, ClusterSnapshot snapshot, JobView job, Completions completions, Map<String, String> recipe) {
+            Call call, ClusterSnapshot snapshot, JobView job, Completions completions, ShownRecipe recipe) {
         Language language = Language.of(call);
         List<RunEvent> events = runEvents.of(job, snapshot);
         PageRequest request = new PageRequest(call.query());

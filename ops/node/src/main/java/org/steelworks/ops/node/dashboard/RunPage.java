@@ -12,6 +12,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.admin.support.Redaction;
+import org.steelworks.ops.node.http.Problem;
 import org.steelworks.ops.node.metrics.OperatorCounts;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.RunEvent;
@@ -69,7 +70,6 @@ final class RunPage {
      *
      * @param events the run's events, newest first
      * @param operators the operator counts of a preprocessing job
-     * @param recipe the values of the job's recipe
      * @param completions the GRPO completions, filtered as {@code request} specifies, or null if the caller may not
      *     read them
      */
@@ -80,7 +80,7 @@ final class RunPage {
             ChartPanels.Run curves,
             List<RunEvent> events,
             List<OperatorCounts.Count> operators,
-            Map<String, String> recipe,
+            ShownRecipe recipe,
             PageRequest request,
             Completions completions,
             ForkTree forkTree) {
@@ -107,7 +107,7 @@ final class RunPage {
             page.renderCharts(curves);
             new CompletionsSection(html, words)
                     .of(job.id(), CompletionsSection.Options.of(request.query()), completions);
-            new CheckpointsSection(html, words).render(job, recipe, request);
+            new CheckpointsSection(html, words).render(job, recipe.values(), request);
             page.renderRecipe(recipe);
             new ForksSection(html, words).render(job, forkTree, snapshot);
             new AuditSection(html, words).render(Path.of(job.dir()));
@@ -438,15 +438,29 @@ final class RunPage {
         new ChartPanels(html, words).render(List.of(curves.with("", recoveries)));
     }
 
-    private void renderRecipe(Map<String, String> recipe) {
+    private void renderRecipe(ShownRecipe recipe) {
         sections.open("recipe", words.translate("recipe.title"));
-        if (recipe.isEmpty()) {
+        Problem problem = recipe.problem();
+        if (problem != null) {
+            String cause = Redaction.redact(problem.detail());
+            html.element("p", words.translate("recipe.failed", job.id(), cause), "class", "reason bad");
+            html.element("p", problem.hint());
+            if (recipe.requestId() != null) {
+                html.element("p", words.translate("problem.id", problem.code(), recipe.requestId()), "class", "note");
+            }
+            html.close("section");
+            return;
+        }
+        if (recipe.values().isEmpty()) {
             html.element("p", words.translate("recipe.none"), "class", "nothing")
                     .close("section");
             return;
         }
-        html.open("details", "id", "recipe-keys").element("summary", words.translate("recipe.keys", recipe.size()));
-        String lines = recipe.entrySet().stream()
+        html.open("details", "id", "recipe-keys")
+                .element(
+                        "summary",
+                        words.translate("recipe.keys", recipe.values().size()));
+        String lines = recipe.values().entrySet().stream()
                 .map(key -> key.getKey() + ": " + Redaction.redact(key.getValue()))
                 .collect(Collectors.joining("\n"));
         html.open("pre").raw(Html.escaped(lines)).close("pre").close("details").close("section");

@@ -243,7 +243,8 @@ public final class Router {
                 : result;
     }
 
-    static Problem problem(Throwable cause) {
+    /** Describes the failure of a request. An unexpected one has status 500, and the caller must log it. */
+    public static Problem problem(Throwable cause) {
         if (cause instanceof ProblemException problemException) {
             return problemException.problem();
         }

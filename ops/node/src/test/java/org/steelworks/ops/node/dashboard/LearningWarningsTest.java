@@ -58,7 +58,7 @@ class LearningWarningsTest {
                 new ChartPanels.Run(job, new StepMetrics(0, Map.of()), List.of(), "", List.of()),
                 List.of(),
                 List.of(),
-                Map.of(),
+                ShownRecipe.of(Map.of()),
                 PageRequest.EMPTY,
                 Completions.NONE,
                 new ForkCache().tree(job, cluster.snapshot()));

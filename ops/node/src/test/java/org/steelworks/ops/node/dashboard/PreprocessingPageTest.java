@@ -60,7 +60,7 @@ class PreprocessingPageTest {
                 new ChartPanels.Run(null, new StepMetrics(0, Map.of()), List.of(), "", List.of()),
                 List.of(lost),
                 List.of(new OperatorCounts.Count("text_length_filter", 4321, 4000, 0, 2.0)),
-                Map.of("prepare.in", "[\"s3://ann:canary@store/<texts>\"]"),
+                ShownRecipe.of(Map.of("prepare.in", "[\"s3://ann:canary@store/<texts>\"]")),
                 PageRequest.EMPTY,
                 Completions.NONE,
                 null);
@@ -86,7 +86,7 @@ class PreprocessingPageTest {
                 new ChartPanels.Run(null, new StepMetrics(0, Map.of()), List.of(), "", List.of()),
                 List.of(),
                 List.of(),
-                Map.of(),
+                ShownRecipe.of(Map.of()),
                 PageRequest.EMPTY,
                 Completions.NONE,
                 null);

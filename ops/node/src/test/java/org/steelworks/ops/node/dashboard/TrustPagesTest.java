@@ -52,7 +52,7 @@ class TrustPagesTest {
                 new ChartPanels.Run(job, new StepMetrics(0, Map.of()), List.of(), "", List.of()),
                 List.of(),
                 List.of(),
-                Map.of(),
+                ShownRecipe.of(Map.of()),
                 PageRequest.EMPTY,
                 Completions.NONE,
                 new ForkCache().tree(job, cluster.snapshot()));
