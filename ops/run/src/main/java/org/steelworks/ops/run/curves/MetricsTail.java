@@ -15,10 +15,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Disk;
 
-/** Follows {@code metrics.jsonl} as it grows, and delivers each complete line once. Not thread-safe. */
+/**
+ * Follows {@code metrics.jsonl} as it grows, and delivers each complete line once. A line of 1 MiB or more counts as
+ * damage and is skipped with a warning, so memory is bounded for any file. Not thread-safe.
+ */
 public final class MetricsTail {
     private static final Logger LOG = LoggerFactory.getLogger(MetricsTail.class);
     private static final int READ_BYTES = 256 << 10;
+    private static final int MAX_LINE_BYTES = 1 << 20;
     private static final int PROBE_BYTES = 4 << 10;
     private static final Pattern WHOLE_LINE = Pattern.compile("\n(.+)\n");
 
@@ -115,10 +119,32 @@ public final class MetricsTail {
             }
             buffer.flip().position(from);
             buffer.compact();
-            if (!buffer.hasRemaining()) {
+            if (buffer.position() >= MAX_LINE_BYTES) {
+                if (position >= limit || !skipLongLine(channel, buffer)) {
+                    return;
+                }
+                buffer.clear();
+            } else if (!buffer.hasRemaining()) {
                 buffer = ByteBuffer.allocate(2 * buffer.capacity()).put(buffer.flip());
             }
         }
+    }
+
+    /** Returns false, and stays before the line, if it has no end yet. Its writer may still replace it. */
+    private boolean skipLongLine(FileChannel channel, ByteBuffer buffer) throws IOException {
+        for (long offset = position; channel.read(buffer.clear(), offset) > 0; offset += buffer.position()) {
+            int end = new String(buffer.array(), 0, buffer.position(), StandardCharsets.ISO_8859_1).indexOf('\n');
+            if (end >= 0) {
+                LOG.warn(
+                        "The line at byte {} of {} is skipped, because it has {} bytes. Check the file for damage",
+                        position,
+                        path,
+                        offset + end - position);
+                position = offset + end + 1;
+                return true;
+            }
+        }
+        return false;
     }
 
     private void deliver(String line, LineConsumer consumer) {
