@@ -139,8 +139,7 @@ public final class DownloadRoute {
      * the cause as an error response.
      */
     private CompletionStage<HttpResponse> begin(Call call, Query query, Opened archive) {
-        if (query.step() != null
-                && archive.notes().stream().noneMatch(note -> note.endsWith(DownloadProtocol.stepNote(query.step())))) {
+        if (query.step() != null && !DownloadProtocol.hasModelOfStep(archive, query.step())) {
             throw ErrorCode.NOT_DOWNLOADABLE.exception(
                     "the control node that runs the jobs has an earlier release, which serves only the newest checkpoint",
                     "Upgrade that node, or give no step");

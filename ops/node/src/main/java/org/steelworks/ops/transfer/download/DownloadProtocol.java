@@ -13,9 +13,17 @@ public final class DownloadProtocol {
 
     private DownloadProtocol() {}
 
-    /** The end of the note that names the step of an archive's model. */
-    public static String stepNote(long step) {
+    /** The end of the note that names the step of an archive's model. Released hosts send it, so it must not change. */
+    static String stepNote(long step) {
         return ": the model of step " + step;
+    }
+
+    /**
+     * Whether an archive has the model of a step. An earlier host ignores {@link Open#step} and opens the newest
+     * checkpoint. Only a note of its answer says which one that is.
+     */
+    public static boolean hasModelOfStep(Opened archive, long step) {
+        return archive.notes().stream().anyMatch(note -> note.endsWith(stepNote(step)));
     }
 
     /** A request to the host. */

@@ -1,0 +1,71 @@
+package org.steelworks.ops.node.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.device.DeviceKind;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.ops.node.status.StatusBoard;
+import org.steelworks.ops.transfer.download.DownloadProtocol;
+
+class EarlierDownloadHostTest {
+    /** Ignores the requested step. Its note has the words that released hosts send. */
+    private static Behavior<DownloadProtocol.Command> earlierHost() {
+        return Behaviors.receiveMessage(command -> {
+            if (command instanceof DownloadProtocol.Open open) {
+                open.replyTo()
+                        .tell(new DownloadProtocol.Opened("v", 1, List.of("pretrain-0001: the model of step 20")));
+            } else if (command instanceof DownloadProtocol.Read read) {
+                read.replyTo().tell(new DownloadProtocol.Block(new byte[1], ""));
+            }
+            return Behaviors.same();
+        });
+    }
+
+    private static HttpResponse download(
+            RunningServer server, ActorRef<DownloadProtocol.Command> host, JobId job, String step) {
+        DownloadRoute route = new DownloadRoute(
+                server.system(), server.scheduler, StatusBoard.source(server.board, server.system()), host);
+        Call call = new Call(
+                HttpRequest.create(),
+                Map.of("id", job.value()),
+                Map.of("step", step),
+                server.tokens.byToken(server.admin).orElseThrow(),
+                "request",
+                new byte[0]);
+        return route.endpoints()
+                .get(0)
+                .handler()
+                .handle(call)
+                .toCompletableFuture()
+                .join();
+    }
+
+    @Test
+    void shouldServeOnlyTheStepThatTheHostOpened(@TempDir Path folder) throws Exception {
+        try (RunningServer server = new RunningServer(folder)) {
+            server.scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 1)));
+            JobId job = server.start("run", null).job();
+            ActorRef<DownloadProtocol.Command> host =
+                    server.system().systemActorOf(earlierHost(), "earlier-host", Props.empty());
+
+            assertThat(download(server, host, job, "20").getHeader("X-Archive-Version"))
+                    .isPresent();
+            for (String other : List.of("0", "2", "10", "200")) {
+                assertThatThrownBy(() -> download(server, host, job, other)).hasMessageContaining("an earlier release");
+            }
+        }
+    }
+}
