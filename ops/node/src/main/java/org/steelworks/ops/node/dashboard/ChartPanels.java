@@ -12,6 +12,7 @@ import org.steelworks.ops.node.http.CurvesRoute;
 import org.steelworks.ops.node.http.RunCurves;
 import org.steelworks.ops.run.curves.CurveAxis;
 import org.steelworks.ops.run.curves.MetricNames;
+import org.steelworks.ops.run.curves.MetricsIndex;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.scores.ScoreCurve;
 
@@ -21,18 +22,26 @@ record ChartPanels(Html html, Words words) {
      * A run in the charts.
      *
      * @param latest the last value of each of its metrics
+     * @param omitted some of the metrics that have no chart because it has too many
      * @param note what its entry in the legend adds
      * @param marks the steps at which it recovered from a failure
      */
-    record Run(JobView job, StepMetrics latest, List<ScoreCurve> scores, String note, List<Long> marks) {
+    record Run(
+            JobView job,
+            StepMetrics latest,
+            List<String> omitted,
+            List<ScoreCurve> scores,
+            String note,
+            List<Long> marks) {
         /** Blocks on disk I/O. */
         static Run of(JobView job, RunCurves curves) {
             List<ScoreCurve> scores = Dashboard.read(job, List.of(), dir -> CurvesRoute.scores(job));
-            return new Run(job, curves.index(job).latest(), scores, "", List.of());
+            MetricsIndex index = curves.index(job);
+            return new Run(job, index.latest(), index.omitted(), scores, "", List.of());
         }
 
         Run with(String newNote, List<Long> newMarks) {
-            return new Run(job, latest, scores, newNote, newMarks);
+            return new Run(job, latest, omitted, scores, newNote, newMarks);
         }
     }
 
@@ -40,6 +49,7 @@ record ChartPanels(Html html, Words words) {
     void render(List<Run> runs) {
         legend(runs);
         controls();
+        runs.stream().filter(run -> !run.omitted().isEmpty()).forEach(this::omittedMetrics);
         List<String> names = MetricNames.ofAll(runs.stream()
                 .map(run -> run.latest().values().isEmpty() ? List.<StepMetrics>of() : List.of(run.latest()))
                 .toList());
@@ -60,6 +70,11 @@ record ChartPanels(Html html, Words words) {
             others.forEach(name -> panel(name, words.metric(name), runs));
             html.close("div").close("details");
         }
+    }
+
+    private void omittedMetrics(Run run) {
+        String text = words.translate("chart.omitted", run.job().id(), String.join(", ", run.omitted()));
+        html.element("p", text, "id", "omitted-" + run.job().id(), "class", "reason");
     }
 
     /** The script takes its runs from the legend, and fetches a run's curves again when its version changes. */

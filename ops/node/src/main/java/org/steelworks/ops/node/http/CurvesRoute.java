@@ -95,6 +95,7 @@ public final class CurvesRoute {
         ObjectNode body =
                 JsonNodeFactory.instance.objectNode().put("job", job.id().value());
         body.put("x", window.axis().key()).put("steps_per_interval", found.stepsPerInterval());
+        index.omitted().forEach(body.putArray("omitted_metrics")::add);
         ObjectNode all = body.putObject("curves");
         found.points().forEach((name, points) -> put(all.putObject(name), points));
         if (names.isEmpty() || names.stream().anyMatch(name -> name.startsWith(SCORE_PREFIX))) {

@@ -55,7 +55,7 @@ class LearningWarningsTest {
                 Language.EN,
                 job,
                 cluster.snapshot(),
-                new ChartPanels.Run(job, new StepMetrics(0, Map.of()), List.of(), "", List.of()),
+                new ChartPanels.Run(job, new StepMetrics(0, Map.of()), List.of(), List.of(), "", List.of()),
                 List.of(),
                 List.of(),
                 ShownRecipe.of(Map.of()),

@@ -27,7 +27,7 @@ class ShownRecipeTest {
                 Language.EN,
                 job,
                 cluster.snapshot(),
-                new ChartPanels.Run(job, new StepMetrics(0, Map.of()), List.of(), "", List.of()),
+                new ChartPanels.Run(job, new StepMetrics(0, Map.of()), List.of(), List.of(), "", List.of()),
                 List.of(),
                 List.of(),
                 ShownRecipe.await(CompletableFuture.failedFuture(failure), job.id(), "request-7")

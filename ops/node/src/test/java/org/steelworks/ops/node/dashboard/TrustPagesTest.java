@@ -49,7 +49,7 @@ class TrustPagesTest {
                 Language.EN,
                 job,
                 cluster.snapshot(),
-                new ChartPanels.Run(job, new StepMetrics(0, Map.of()), List.of(), "", List.of()),
+                new ChartPanels.Run(job, new StepMetrics(0, Map.of()), List.of(), List.of(), "", List.of()),
                 List.of(),
                 List.of(),
                 ShownRecipe.of(Map.of()),

@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.steelworks.checkpoint.ledger.JsonLinesFile;
 
 /** The names of the values in {@code metrics.jsonl} that get special treatment, and the order in which to show them. */
 public final class MetricNames {
@@ -35,6 +37,36 @@ public final class MetricNames {
             TOKENS_PER_SECOND,
             LR,
             GRAD_NORM);
+
+    /** The metrics that Steelworks itself records. */
+    static final Set<String> STANDARD = Stream.concat(
+                    MAIN.stream(),
+                    Stream.of(
+                            StepMetricsJson.VALIDATION_LOSS_BEFORE,
+                            StepMetricsJson.VALIDATION_REWARD_BEFORE,
+                            JsonLinesFile.CHAPTER,
+                            DATA_WAIT,
+                            EQUAL_GROUPS,
+                            "tokens",
+                            "tokens_total",
+                            "seconds",
+                            "mfu",
+                            "workers",
+                            "generation",
+                            "learnt_tokens",
+                            "sampled_answers",
+                            "reward_chosen",
+                            "reward_rejected",
+                            "logp_chosen",
+                            "logp_rejected",
+                            "reward_std",
+                            "entropy",
+                            "clip_share",
+                            "right",
+                            "wrong",
+                            "no_answer",
+                            "cut_off"))
+            .collect(Collectors.toUnmodifiableSet());
 
     /** Names become file names and element IDs. */
     private static final Pattern SAFE_NAME = Pattern.compile("\\w{1,64}");

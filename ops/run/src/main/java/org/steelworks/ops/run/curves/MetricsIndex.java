@@ -80,7 +80,7 @@ public final class MetricsIndex {
     /** Reads newly appended lines. A missing file counts as empty, and a truncated file is read again from its start. */
     public synchronized void refresh() throws IOException {
         if (tail.position() == 0) {
-            bookmark.read(State.class).ifPresent(this::restore);
+            bookmark.read(State.class).filter(state -> hasRoom(state.names())).ifPresent(this::restore);
         }
         unfinishedLine = -1;
         try {
@@ -92,6 +92,11 @@ public final class MetricsIndex {
         if (unfinishedLine >= 0) {
             tail.skipTo(unfinishedLine);
         }
+    }
+
+    /** A bookmark does not record omitted metrics, so a full index has none. */
+    private static boolean hasRoom(List<String> names) {
+        return names.size() < MetricsLine.OPEN_COLUMNS;
     }
 
     private void onLine(String text) throws IOException {
@@ -145,6 +150,9 @@ public final class MetricsIndex {
 
     /** Lets later readers skip the lines read so far. Only the node that coordinates the run may call this. */
     synchronized void saveBookmark() {
+        if (!hasRoom(line.names())) {
+            return;
+        }
         bookmark.saveIfDue(
                 tail.position(),
                 () -> new State(
@@ -153,6 +161,11 @@ public final class MetricsIndex {
                         blockLines,
                         rewinds.all(),
                         blocks.stream().map(StepBlock::toBytes).toList()));
+    }
+
+    /** Returns the first few metrics that have no curve because the run has too many. Empty if all have one. */
+    public synchronized List<String> omitted() {
+        return line.omitted();
     }
 
     /** Returns the last step, with the last value of each metric. Before the first step, it is step 0 without values. */

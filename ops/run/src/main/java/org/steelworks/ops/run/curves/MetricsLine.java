@@ -3,8 +3,10 @@ package org.steelworks.ops.run.curves;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -12,8 +14,11 @@ import java.util.stream.IntStream;
  * from the file's in its last two bits, which no chart shows. Not thread-safe.
  */
 final class MetricsLine {
-    /** Bounds the memory of an index. A run has a few dozen metrics. */
-    private static final int MAX_COLUMNS = 256;
+    /** Bounds the memory of an index: from this many columns on, only standard metrics get one. A run has a few dozen. */
+    static final int OPEN_COLUMNS = 256;
+
+    private static final int MAX_COLUMNS = OPEN_COLUMNS + MetricNames.STANDARD.size();
+    private static final int MAX_OMITTED_NAMES = 10;
 
     private static final long MAX_MANTISSA = Long.MAX_VALUE / 10 - 1;
     private static final double[] POWERS_OF_TEN = IntStream.rangeClosed(0, 308)
@@ -24,6 +29,7 @@ final class MetricsLine {
     private final List<String> names = new ArrayList<>();
 
     private final Map<String, Integer> columnByName = new HashMap<>();
+    private final Set<String> omitted = new LinkedHashSet<>();
     private final int[] columns = new int[MAX_COLUMNS];
     private final double[] values = new double[MAX_COLUMNS];
     private int fields;
@@ -38,10 +44,19 @@ final class MetricsLine {
         return names;
     }
 
+    /** The first few metrics for which there was no room. */
+    List<String> omitted() {
+        return List.copyOf(omitted);
+    }
+
     /** Returns a metric's column, which is created if necessary. Returns -1 if there is no room. */
     int column(String name) {
-        if (names.size() < MAX_COLUMNS && columnByName.putIfAbsent(name, names.size()) == null) {
-            names.add(name);
+        if (names.size() < OPEN_COLUMNS || MetricNames.STANDARD.contains(name)) {
+            if (columnByName.putIfAbsent(name, names.size()) == null) {
+                names.add(name);
+            }
+        } else if (omitted.size() < MAX_OMITTED_NAMES && !columnByName.containsKey(name)) {
+            omitted.add(name);
         }
         return columnByName.getOrDefault(name, -1);
     }

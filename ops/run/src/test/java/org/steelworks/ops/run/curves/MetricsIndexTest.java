@@ -15,6 +15,8 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -152,5 +154,24 @@ class MetricsIndexTest {
         Files.writeString(file(), "{\"step\":1,\"loss\":3}\n");
         index.refresh();
         assertThat(whole(index, "loss")).containsExactly("1:3.0");
+    }
+
+    @Test
+    void shouldKeepStandardMetricsAndNameOmittedOnesAlsoAfterARestart() throws IOException {
+        String many = IntStream.range(0, 300).mapToObj(i -> ",\"m" + i + "\":1").collect(Collectors.joining());
+        append("{\"step\":1" + many + ",\"loss\":2,\"mfu\":0.5}\n");
+        // Enough lines for a bookmark. None has the omitted metrics.
+        train(2, 10_000, new Random(1));
+        index().saveBookmark();
+
+        MetricsIndex index = index();
+        assertThat(index.latest().values()).containsKeys("loss", "mfu", "m0").doesNotContainKey("m299");
+        assertThat(index.omitted())
+                .hasSize(10)
+                .doesNotContainAnyElementsOf(index.latest().values().keySet());
+
+        Files.writeString(file(), "{\"step\":1,\"m299\":3}\n");
+        index.refresh();
+        assertThat(index.omitted()).isEmpty();
     }
 }
