@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -36,8 +37,11 @@ class ReleasedJournalsSystemTest {
     private static final int STEPS = 200;
     private static final String DONE = "pretrain-0001";
     private static final String STOPPED = "pretrain-0002";
-    private static final List<String> INTERRUPTED = List.of("pretrain-0005", "pretrain-0003");
-    private static final List<String> TO_FINISH = List.of(STOPPED, "pretrain-0003", "pretrain-0005");
+    private static final String RUNNING = "pretrain-0003";
+    private static final String QUEUED = "pretrain-0005";
+    private static final String FRESH = "pretrain-0007";
+    private static final List<String> INTERRUPTED = List.of(QUEUED, RUNNING);
+    private static final List<String> TO_FINISH = List.of(STOPPED, RUNNING, QUEUED);
 
     /** The fields that a restart does not change, even in a job that has not ended. */
     private static final List<String> LASTING_FIELDS =
@@ -74,6 +78,11 @@ class ReleasedJournalsSystemTest {
     }
 
     private void assertOpensAndFinishes(Path cluster, Map<String, Object> settings) throws Exception {
+        Map<String, String> releasedLedgers = new HashMap<>();
+        for (String job : List.of(DONE, STOPPED, RUNNING)) {
+            releasedLedgers.put(job, Files.readString(ledger(cluster, job)));
+        }
+        String releasedHash = run(cluster, DONE).hash(STEPS);
         // One worker is too few for any job, so each job shows what the release stored.
         try (LocalNode started = start(cluster, 1, settings)) {
             assertJobsAre(Steel.JSON.readTree(cluster.resolve("jobs.json").toFile()));
@@ -88,14 +97,26 @@ class ReleasedJournalsSystemTest {
             TO_FINISH.forEach(job -> awaitState(job, "succeeded"));
             assertThat(steel("submit", ROOT.resolve("work/recipe.yaml"), "--no-upload"))
                     .as("the release deleted job 6")
-                    .isEqualToIgnoringNewLines("pretrain-0007");
+                    .isEqualToIgnoringNewLines(FRESH);
+            awaitState(FRESH, "succeeded");
             assertNothingWasRecovered();
         }
         for (String job : TO_FINISH) {
-            assertThat(new TrainedRun(cluster.resolve("node/jobs").resolve(job)).steps())
-                    .as(job)
-                    .isEqualTo(STEPS);
+            assertThat(run(cluster, job).steps()).as(job).isEqualTo(STEPS);
         }
+        releasedLedgers.forEach(
+                (job, rows) -> assertThat(ledger(cluster, job)).content().startsWith(rows));
+        assertThat(run(cluster, DONE).hash(STEPS)).isEqualTo(releasedHash);
+        // Bits depend on the CPU model, so the reference is a job that made all its steps on this machine too.
+        run(cluster, QUEUED).assertSameAs(run(cluster, FRESH), STEPS);
+    }
+
+    private static TrainedRun run(Path cluster, String job) {
+        return new TrainedRun(cluster.resolve("node/jobs").resolve(job));
+    }
+
+    private static Path ledger(Path cluster, String job) {
+        return run(cluster, job).dir().resolve("ledger.jsonl");
     }
 
     private LocalNode start(Path cluster, int workers, Map<String, Object> settings) throws IOException {
