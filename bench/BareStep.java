@@ -54,23 +54,7 @@ final class BareStep {
         ModelSpec model = new BenchModel(
                         512, 8, 8, 512, 6, 4, FeedForwardKind.SOFTMOE_V1, MlpKind.RAW, 32_000, length, sequences, 1)
                 .spec();
-        TrainSpec train = new TrainSpec(
-                steps,
-                sequences,
-                sequences,
-                1,
-                new TrainSpec.Optimizer(LEARNING_RATE, 0.9, 0.95, 1e-8, 0.05, List.of(), 1),
-                new TrainSpec.Schedule(TrainSpec.Schedule.Shape.CONSTANT, 0, 0, 1),
-                TrainSpec.Precision.FP32,
-                1,
-                model.vocabSize() - 1,
-                new TrainSpec.Loss(TrainSpec.Loss.Normalize.MICRO_BATCH, 0, 0, 1),
-                TrainSpec.NonFinite.STOP,
-                0,
-                0,
-                0,
-                TrainSpec.Device.CPU,
-                List.of());
+        TrainSpec train = TrainSpec.builder().steps(steps).globalBatch(sequences).microBatch(sequences).optimizer(new TrainSpec.Optimizer(LEARNING_RATE, 0.9, 0.95, 1e-8, 0.05, List.of(), 1)).seed(1).ignoreIndex(model.vocabSize() - 1).build();
         return new RunSetup(new RunId("bare"), model, train, length, "", "", 1, 0);
     }
 

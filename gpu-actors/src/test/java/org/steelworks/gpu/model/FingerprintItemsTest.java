@@ -12,23 +12,15 @@ import org.steelworks.gpu.fixture.OnDevice;
 
 class FingerprintItemsTest {
     private static TrainSpec train(int microBatch) {
-        return new TrainSpec(
-                10,
-                64,
-                microBatch,
-                4,
-                new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, List.of(), 1),
-                new TrainSpec.Schedule(TrainSpec.Schedule.Shape.COSINE, 1, 0, 8),
-                TrainSpec.Precision.FP32,
-                1,
-                -100,
-                new TrainSpec.Loss(TrainSpec.Loss.Normalize.MICRO_BATCH, 0, 0, 1),
-                TrainSpec.NonFinite.STOP,
-                0,
-                0,
-                0,
-                TrainSpec.Device.CPU,
-                List.of());
+        return TrainSpec.builder()
+                .steps(10)
+                .globalBatch(64)
+                .microBatch(microBatch)
+                .accumulate(4)
+                .optimizer(new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, List.of(), 1))
+                .schedule(new TrainSpec.Schedule(TrainSpec.Schedule.Shape.COSINE, 1, 0, 8))
+                .seed(1)
+                .build();
     }
 
     @Test

@@ -43,23 +43,9 @@ class DistillPlanTest {
             TrainSpec.Precision precision, TrainSpec.Device device, ModelSpec teacher, double onPolicy) {
         TrainSpec plain = MemoryPlanTest.trainSpec(precision, 0, device);
         DistillSpec distill = new DistillSpec(teacher, 1, 0, 1, onPolicy, 16, List.of());
-        return new TrainSpec(
-                plain.steps(),
-                plain.globalBatch(),
-                plain.microBatch(),
-                plain.accumulate(),
-                plain.optimizer(),
-                plain.schedule(),
-                precision,
-                plain.seed(),
-                plain.ignoreIndex(),
-                new TrainSpec.Loss(TrainSpec.Loss.Normalize.TOKEN, 0, 0, 1, distill),
-                plain.nonFinite(),
-                0,
-                0,
-                0,
-                device,
-                List.of());
+        return plain.toBuilder()
+                .loss(new TrainSpec.Loss(TrainSpec.Loss.Normalize.TOKEN, 0, 0, 1, distill))
+                .build();
     }
 
     private static MemoryPlan host(ParameterTable student, TrainSpec train) {

@@ -31,23 +31,18 @@ class MemoryPlanTest {
 
     /** Returns a training config whose global batch is 8 leaves of 8 sequences. */
     static TrainSpec trainSpec(TrainSpec.Precision precision, int recomputeLayers, TrainSpec.Device device) {
-        return new TrainSpec(
-                10,
-                64,
-                2,
-                4,
-                new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, List.of(), 1),
-                new TrainSpec.Schedule(TrainSpec.Schedule.Shape.COSINE, 1, 0, 8),
-                precision,
-                1,
-                -100,
-                new TrainSpec.Loss(TrainSpec.Loss.Normalize.MICRO_BATCH, 0, 0, 1),
-                TrainSpec.NonFinite.STOP,
-                0,
-                0,
-                recomputeLayers,
-                device,
-                List.of());
+        return TrainSpec.builder()
+                .steps(10)
+                .globalBatch(64)
+                .microBatch(2)
+                .accumulate(4)
+                .optimizer(new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, List.of(), 1))
+                .schedule(new TrainSpec.Schedule(TrainSpec.Schedule.Shape.COSINE, 1, 0, 8))
+                .precision(precision)
+                .seed(1)
+                .recomputeLayers(recomputeLayers)
+                .device(device)
+                .build();
     }
 
     @Test

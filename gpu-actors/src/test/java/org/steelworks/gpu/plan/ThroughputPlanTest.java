@@ -31,23 +31,18 @@ class ThroughputPlanTest {
     }
 
     private static TrainSpec train(int globalBatch, int validateEvery, TrainSpec.Device device) {
-        return new TrainSpec(
-                10,
-                globalBatch,
-                4,
-                2,
-                new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, List.of(), 1),
-                new TrainSpec.Schedule(TrainSpec.Schedule.Shape.COSINE, 1, 0, 8),
-                TrainSpec.Precision.FP32,
-                1,
-                -100,
-                new TrainSpec.Loss(TrainSpec.Loss.Normalize.MICRO_BATCH, 0, 0, 1),
-                TrainSpec.NonFinite.STOP,
-                validateEvery,
-                5,
-                0,
-                device,
-                List.of());
+        return TrainSpec.builder()
+                .steps(10)
+                .globalBatch(globalBatch)
+                .microBatch(4)
+                .accumulate(2)
+                .optimizer(new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, List.of(), 1))
+                .schedule(new TrainSpec.Schedule(TrainSpec.Schedule.Shape.COSINE, 1, 0, 8))
+                .seed(1)
+                .validateEvery(validateEvery)
+                .validateBatches(5)
+                .device(device)
+                .build();
     }
 
     private double syntheticStepSeconds(int layers, int vocab, int leaves) {

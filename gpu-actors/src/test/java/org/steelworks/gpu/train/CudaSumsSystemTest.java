@@ -2,7 +2,6 @@ package org.steelworks.gpu.train;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -90,24 +89,16 @@ class CudaSumsSystemTest {
     private static StandIn.Stats runStep(KernelLibrary host, TrainSpec.ReduceDtype reduceDtype, int leaves) {
         TrainSpec template = SeparateDeviceMemoryTest.setup("tied", TrainSpec.Precision.BF16_MIXED)
                 .train();
-        TrainSpec train = new TrainSpec(
-                        1,
-                        LEAVES,
-                        1,
-                        1,
-                        template.optimizer(),
-                        template.schedule(),
-                        template.precision(),
-                        1,
-                        -100,
-                        template.loss(),
-                        template.nonFinite(),
-                        0,
-                        0,
-                        0,
-                        TrainSpec.Device.CUDA,
-                        List.of())
-                .withReduceDtype(reduceDtype);
+        TrainSpec train = template.toBuilder()
+                .steps(1)
+                .globalBatch(LEAVES)
+                .microBatch(1)
+                .accumulate(1)
+                .seed(1)
+                .recomputeLayers(0)
+                .device(TrainSpec.Device.CUDA)
+                .reduceDtype(reduceDtype)
+                .build();
         RunSetup setup = new RunSetup(new RunId("cuda"), MODEL, train, LENGTH, "", "", 1, 0);
         try (RunDevice device = RunDevice.open(host, setup, null, BufferSource.PRIVATE, null)) {
             device.reserve();

@@ -384,23 +384,15 @@ public class LoraGoldenTest {
         }
 
         private TrainSpec trainSpec() {
-            return new TrainSpec(
-                    STEPS,
-                    ROWS,
-                    1,
-                    1,
-                    new TrainSpec.Optimizer(1e-2, 0.9, 0.95, 1e-8, 0.05, List.of(), 1.0),
-                    new TrainSpec.Schedule(TrainSpec.Schedule.Shape.CONSTANT, 0, 0, 1),
-                    precision,
-                    7,
-                    -100,
-                    new TrainSpec.Loss(TrainSpec.Loss.Normalize.TOKEN, 0, 0, 1),
-                    TrainSpec.NonFinite.STOP,
-                    0,
-                    0,
-                    0,
-                    TrainSpec.Device.CPU,
-                    List.of());
+            return TrainSpec.builder()
+                    .steps(STEPS)
+                    .globalBatch(ROWS)
+                    .microBatch(1)
+                    .optimizer(new TrainSpec.Optimizer(1e-2, 0.9, 0.95, 1e-8, 0.05, List.of(), 1.0))
+                    .precision(precision)
+                    .seed(7)
+                    .loss(new TrainSpec.Loss(TrainSpec.Loss.Normalize.TOKEN, 0, 0, 1))
+                    .build();
         }
     }
 }

@@ -35,34 +35,27 @@ record ReferenceRun(RunSetup setup, String variant, int[] tokens) {
     static RunSetup setup(JsonNode recipe, double clip, TrainSpec.Precision precision, String variant) {
         int accumulate = recipe.get("accumulate").asInt();
         int microBatch = recipe.get("micro_batch").asInt();
-        TrainSpec train = new TrainSpec(
-                recipe.get("max_steps").asInt(),
-                accumulate * microBatch,
-                microBatch,
-                1,
-                new TrainSpec.Optimizer(
+        TrainSpec train = TrainSpec.builder()
+                .steps(recipe.get("max_steps").asInt())
+                .globalBatch(accumulate * microBatch)
+                .microBatch(microBatch)
+                .optimizer(new TrainSpec.Optimizer(
                         recipe.get("learning_rate").asDouble(),
                         recipe.get("betas").get(0).asDouble(),
                         recipe.get("betas").get(1).asDouble(),
                         recipe.get("eps").asDouble(),
                         recipe.get("weight_decay").asDouble(),
                         List.of(),
-                        clip),
-                new TrainSpec.Schedule(
+                        clip))
+                .schedule(new TrainSpec.Schedule(
                         TrainSpec.Schedule.Shape.COSINE,
                         recipe.get("warmup_steps").asInt(),
                         0,
-                        accumulate),
-                precision,
-                1,
-                recipe.get("ignore_index").asInt(),
-                new TrainSpec.Loss(TrainSpec.Loss.Normalize.MICRO_BATCH, 0, 0, 1),
-                TrainSpec.NonFinite.STOP,
-                0,
-                0,
-                0,
-                TrainSpec.Device.CPU,
-                List.of());
+                        accumulate))
+                .precision(precision)
+                .seed(1)
+                .ignoreIndex(recipe.get("ignore_index").asInt())
+                .build();
         return new RunSetup(
                 new RunId("reference"),
                 GoldenFiles.spec(variant),

@@ -203,23 +203,17 @@ class SeparateDeviceMemoryTest {
         if (variant.endsWith(LORA)) {
             model = model.withLora(LoraSpec.allLinear(model, 3, 6));
         }
-        TrainSpec train = new TrainSpec(
-                STEPS,
-                LEAVES * MICRO_BATCH * ACCUMULATE,
-                MICRO_BATCH,
-                ACCUMULATE,
-                new TrainSpec.Optimizer(1e-2, 0.9, 0.95, 1e-8, 0.05, List.of("*.bias"), 1.0),
-                new TrainSpec.Schedule(TrainSpec.Schedule.Shape.COSINE, 1, 0, 1),
-                precision,
-                7,
-                -100,
-                new TrainSpec.Loss(TrainSpec.Loss.Normalize.MICRO_BATCH, 0, 0, 1),
-                TrainSpec.NonFinite.STOP,
-                0,
-                0,
-                1,
-                TrainSpec.Device.CPU,
-                List.of());
+        TrainSpec train = TrainSpec.builder()
+                .steps(STEPS)
+                .globalBatch(LEAVES * MICRO_BATCH * ACCUMULATE)
+                .microBatch(MICRO_BATCH)
+                .accumulate(ACCUMULATE)
+                .optimizer(new TrainSpec.Optimizer(1e-2, 0.9, 0.95, 1e-8, 0.05, List.of("*.bias"), 1.0))
+                .schedule(new TrainSpec.Schedule(TrainSpec.Schedule.Shape.COSINE, 1, 0, 1))
+                .precision(precision)
+                .seed(7)
+                .recomputeLayers(1)
+                .build();
         return new RunSetup(new RunId("apart"), model, train, SEQUENCE_LENGTH, "", "", 1000, 0);
     }
 }

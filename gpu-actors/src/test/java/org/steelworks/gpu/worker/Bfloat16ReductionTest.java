@@ -83,24 +83,16 @@ class Bfloat16ReductionTest {
                 .heads(4, 2)
                 .feedForward(FeedForwardSpec.swiGlu(23))
                 .build();
-        TrainSpec train = new TrainSpec(
-                        16,
-                        7,
-                        1,
-                        1,
-                        new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, List.of(), 1.0),
-                        new TrainSpec.Schedule(TrainSpec.Schedule.Shape.CONSTANT, 0, 0, 1),
-                        TrainSpec.Precision.FP32,
-                        7,
-                        60,
-                        new TrainSpec.Loss(TrainSpec.Loss.Normalize.TOKEN, 0, 0, 1),
-                        TrainSpec.NonFinite.STOP,
-                        0,
-                        0,
-                        0,
-                        TrainSpec.Device.CPU,
-                        List.of())
-                .withReduceDtype(reduceDtype);
+        TrainSpec train = TrainSpec.builder()
+                .steps(16)
+                .globalBatch(7)
+                .microBatch(1)
+                .optimizer(new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, List.of(), 1.0))
+                .seed(7)
+                .ignoreIndex(60)
+                .loss(new TrainSpec.Loss(TrainSpec.Loss.Normalize.TOKEN, 0, 0, 1))
+                .reduceDtype(reduceDtype)
+                .build();
         return new RunSetup(
                 new RunId("sums"), base.withLora(LoraSpec.allLinear(base, 3, 6)), train, 12, "", "", 1000, 0);
     }

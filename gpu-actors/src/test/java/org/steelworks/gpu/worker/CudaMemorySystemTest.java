@@ -152,23 +152,16 @@ class CudaMemorySystemTest {
                 .heads(1, 1)
                 .feedForward(FeedForwardSpec.swiGlu(8))
                 .build();
-        TrainSpec train = new TrainSpec(
-                Integer.MAX_VALUE,
-                LEAVES * ACCUMULATE,
-                1,
-                ACCUMULATE,
-                new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, List.of(), 1.0),
-                new TrainSpec.Schedule(TrainSpec.Schedule.Shape.CONSTANT, 0, 0, 1),
-                TrainSpec.Precision.BF16_MIXED,
-                1,
-                -100,
-                new TrainSpec.Loss(TrainSpec.Loss.Normalize.MICRO_BATCH, 0, 0, 1),
-                TrainSpec.NonFinite.STOP,
-                0,
-                0,
-                0,
-                TrainSpec.Device.CUDA,
-                List.of());
+        TrainSpec train = TrainSpec.builder()
+                .steps(Integer.MAX_VALUE)
+                .globalBatch(LEAVES * ACCUMULATE)
+                .microBatch(1)
+                .accumulate(ACCUMULATE)
+                .optimizer(new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, List.of(), 1.0))
+                .precision(TrainSpec.Precision.BF16_MIXED)
+                .seed(1)
+                .device(TrainSpec.Device.CUDA)
+                .build();
         return new RunSetup(new RunId("cuda"), model, train, 8, "", "", Long.MAX_VALUE, 0);
     }
 }

@@ -214,24 +214,17 @@ class CudaSharedWeightsSystemTest {
     }
 
     private static RunSetup setup(ModelSpec model, Precision precision, MuonSpec muon, int steps) {
-        TrainSpec train = new TrainSpec(
-                        steps,
-                        8,
-                        1,
-                        1,
-                        new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, List.of(), 1.0, List.of(), muon),
-                        new TrainSpec.Schedule(TrainSpec.Schedule.Shape.CONSTANT, 0, 0, 1),
-                        precision,
-                        7,
-                        60,
-                        new TrainSpec.Loss(TrainSpec.Loss.Normalize.MICRO_BATCH, 0, 0, 1),
-                        TrainSpec.NonFinite.STOP,
-                        0,
-                        0,
-                        0,
-                        TrainSpec.Device.CUDA,
-                        List.of())
-                .withReduceDtype(precision == Precision.FP32 ? TrainSpec.ReduceDtype.FP32 : TrainSpec.ReduceDtype.BF16);
+        TrainSpec train = TrainSpec.builder()
+                .steps(steps)
+                .globalBatch(8)
+                .microBatch(1)
+                .optimizer(new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, List.of(), 1.0, List.of(), muon))
+                .precision(precision)
+                .seed(7)
+                .ignoreIndex(60)
+                .device(TrainSpec.Device.CUDA)
+                .reduceDtype(precision == Precision.FP32 ? TrainSpec.ReduceDtype.FP32 : TrainSpec.ReduceDtype.BF16)
+                .build();
         return new RunSetup(new RunId("shared"), model, train, 8, "", "", 1000, 0);
     }
 }

@@ -99,23 +99,15 @@ final class LongRun {
                 .heads(2, 2)
                 .feedForward(FeedForwardSpec.steel(FeedForwardKind.SOFTMOE_V3, MlpKind.SENET, 24, 1, 3, 1))
                 .build();
-        TrainSpec train = new TrainSpec(
-                steps,
-                2,
-                1,
-                1,
-                new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, List.of(), 1.0),
-                new TrainSpec.Schedule(TrainSpec.Schedule.Shape.CONSTANT, 0, 0, 1),
-                TrainSpec.Precision.BF16_MIXED,
-                1,
-                60,
-                new TrainSpec.Loss(TrainSpec.Loss.Normalize.MICRO_BATCH, 0, 0, 1),
-                TrainSpec.NonFinite.STOP,
-                0,
-                0,
-                0,
-                TrainSpec.Device.CPU,
-                List.of());
+        TrainSpec train = TrainSpec.builder()
+                .steps(steps)
+                .globalBatch(2)
+                .microBatch(1)
+                .optimizer(new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, List.of(), 1.0))
+                .precision(TrainSpec.Precision.BF16_MIXED)
+                .seed(1)
+                .ignoreIndex(60)
+                .build();
         return new RunSetup(new RunId("long"), model, train, 16, "", "", Long.MAX_VALUE, 0);
     }
 }

@@ -210,24 +210,12 @@ class WorkerEngineTest {
 
     private static RunSetup withLora(RunKind kind, TrainSpec.Precision precision) {
         RunSetup baseSetup = setup(FeedForwardKind.RAW, MlpKind.RAW, precision, TrainSpec.Loss.Normalize.TOKEN);
-        TrainSpec pretraining = baseSetup.train();
-        TrainSpec train = new TrainSpec(
-                STEPS,
-                3,
-                1,
-                1,
-                pretraining.optimizer(),
-                pretraining.schedule(),
-                precision,
-                pretraining.seed(),
-                MicroBatch.IGNORE_INDEX,
-                pretraining.loss(),
-                pretraining.nonFinite(),
-                0,
-                0,
-                0,
-                pretraining.device(),
-                List.of());
+        TrainSpec train = baseSetup.train().toBuilder()
+                .globalBatch(3)
+                .microBatch(1)
+                .accumulate(1)
+                .ignoreIndex(MicroBatch.IGNORE_INDEX)
+                .build();
         int length = baseSetup.sequenceLength();
         ObjectiveSpec objective =
                 switch (kind) {
@@ -363,23 +351,18 @@ class WorkerEngineTest {
                         raw ? 1 : 3,
                         feedForward == FeedForwardKind.SOFTMOE_V3 ? 2 : 1))
                 .build();
-        TrainSpec train = new TrainSpec(
-                STEPS,
-                10,
-                1,
-                2,
-                new TrainSpec.Optimizer(1e-2, 0.9, 0.95, 1e-8, 0.05, List.of("*.bias"), 1.0),
-                new TrainSpec.Schedule(TrainSpec.Schedule.Shape.COSINE, 3, 0, 2),
-                precision,
-                7,
-                60,
-                new TrainSpec.Loss(normalize, 0, 0, 1),
-                TrainSpec.NonFinite.STOP,
-                0,
-                0,
-                0,
-                TrainSpec.Device.CPU,
-                List.of());
+        TrainSpec train = TrainSpec.builder()
+                .steps(STEPS)
+                .globalBatch(10)
+                .microBatch(1)
+                .accumulate(2)
+                .optimizer(new TrainSpec.Optimizer(1e-2, 0.9, 0.95, 1e-8, 0.05, List.of("*.bias"), 1.0))
+                .schedule(new TrainSpec.Schedule(TrainSpec.Schedule.Shape.COSINE, 3, 0, 2))
+                .precision(precision)
+                .seed(7)
+                .ignoreIndex(60)
+                .loss(new TrainSpec.Loss(normalize, 0, 0, 1))
+                .build();
         return new RunSetup(new RunId("engine-test"), model, train, 12, "", "", 1000, 0);
     }
 }

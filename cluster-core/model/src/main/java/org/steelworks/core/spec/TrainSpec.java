@@ -2,13 +2,14 @@ package org.steelworks.core.spec;
 
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.steelworks.core.tensor.DType;
 
 /**
- * The training hyperparameters.
+ * The training hyperparameters. Copy one with {@link #toBuilder}.
  *
  * @param steps the number of optimizer steps; not part of the recipe's digest
  * @param globalBatch sequences per step
@@ -216,60 +217,52 @@ public record TrainSpec(
         }
     }
 
-    /** Creates a spec that reduces gradients in fp32 and validates on the first samples. */
-    public TrainSpec(
-            long steps,
-            int globalBatch,
-            int microBatch,
-            int accumulate,
-            Optimizer optimizer,
-            Schedule schedule,
-            Precision precision,
-            long seed,
-            int ignoreIndex,
-            Loss loss,
-            NonFinite nonFinite,
-            long validateEvery,
-            int validateBatches,
-            int recomputeLayers,
-            Device device,
-            List<Long> skipSamples) {
-        this(
-                steps,
-                globalBatch,
-                microBatch,
-                accumulate,
-                optimizer,
-                schedule,
-                precision,
-                seed,
-                ignoreIndex,
-                loss,
-                nonFinite,
-                validateEvery,
-                validateBatches,
-                recomputeLayers,
-                device,
-                skipSamples,
-                ReduceDtype.FP32,
-                ValidationRule.FIRST,
-                Kernels.AUTO);
+    /**
+     * Returns a builder for fp32 training on a CPU at a constant learning rate, with one micro-batch per leaf and no
+     * validation. These are not the defaults of a recipe. The steps, batch sizes and optimizer must be set.
+     */
+    public static Builder builder() {
+        return new Builder();
+    }
+
+    /** Returns a builder initialized from this spec. */
+    public Builder toBuilder() {
+        return builder()
+                .steps(steps)
+                .globalBatch(globalBatch)
+                .microBatch(microBatch)
+                .accumulate(accumulate)
+                .optimizer(optimizer)
+                .schedule(schedule)
+                .precision(precision)
+                .seed(seed)
+                .ignoreIndex(ignoreIndex)
+                .loss(loss)
+                .nonFinite(nonFinite)
+                .validateEvery(validateEvery)
+                .validateBatches(validateBatches)
+                .recomputeLayers(recomputeLayers)
+                .device(device)
+                .skipSamples(skipSamples)
+                .reduceDtype(reduceDtype)
+                .validationRule(validationRule)
+                .kernels(kernels);
     }
 
     public TrainSpec withReduceDtype(ReduceDtype dtype) {
-        return with(ignoreIndex, dtype, validationRule, kernels);
+        return toBuilder().reduceDtype(dtype).build();
     }
 
     public TrainSpec withIgnoreIndex(int id) {
-        return with(id, reduceDtype, validationRule, kernels);
+        return toBuilder().ignoreIndex(id).build();
     }
 
     public TrainSpec withValidationRule(ValidationRule rule) {
-        return with(ignoreIndex, reduceDtype, rule, kernels);
+        return toBuilder().validationRule(rule).build();
     }
 
     public TrainSpec withKernels(Kernels choice) {
-        return with(ignoreIndex, reduceDtype, validationRule, choice);
+        return toBuilder().kernels(choice).build();
     }
 
     /** Returns a copy with changed settings of distillation. A run without a teacher stays as it is. */
@@ -280,45 +273,25 @@ public record TrainSpec(
                 loss.labelSmoothing(),
                 loss.logitScale(),
                 distill().map(change).orElse(null));
-        return with(changed, ignoreIndex, reduceDtype, validationRule, kernels);
-    }
-
-    private TrainSpec with(int ignoredId, ReduceDtype dtype, ValidationRule rule, Kernels choice) {
-        return with(loss, ignoredId, dtype, rule, choice);
-    }
-
-    private TrainSpec with(Loss newLoss, int ignoredId, ReduceDtype dtype, ValidationRule rule, Kernels choice) {
-        return new TrainSpec(
-                steps,
-                globalBatch,
-                microBatch,
-                accumulate,
-                optimizer,
-                schedule,
-                precision,
-                seed,
-                ignoredId,
-                newLoss,
-                nonFinite,
-                validateEvery,
-                validateBatches,
-                recomputeLayers,
-                device,
-                skipSamples,
-                dtype,
-                rule,
-                choice);
+        return toBuilder().loss(changed).build();
     }
 
     /** Returns a copy with these batch sizes, one micro-batch per leaf and no activation checkpointing. */
     public TrainSpec withBatch(int globalBatch, int microBatch) {
-        return with(steps, globalBatch, microBatch, 1, schedule, 0);
+        return toBuilder()
+                .globalBatch(globalBatch)
+                .microBatch(microBatch)
+                .accumulate(1)
+                .recomputeLayers(0)
+                .build();
     }
 
     /** Returns a copy whose batch sizes are multiplied by the number of sequences per sample. */
     public TrainSpec withRowsPerSample(int rowsPerSample) {
-        return with(
-                steps, globalBatch * rowsPerSample, microBatch * rowsPerSample, accumulate, schedule, recomputeLayers);
+        return toBuilder()
+                .globalBatch(globalBatch * rowsPerSample)
+                .microBatch(microBatch * rowsPerSample)
+                .build();
     }
 
     /** Returns a copy with the given step count. If the decay length is unset, it is fixed to that count. */
@@ -332,7 +305,7 @@ public record TrainSpec(
                         totalSteps,
                         schedule.decayFraction())
                 : schedule;
-        return with(totalSteps, globalBatch, microBatch, accumulate, pinnedSchedule, recomputeLayers);
+        return toBuilder().steps(totalSteps).schedule(pinnedSchedule).build();
     }
 
     /** Returns a copy that stops at step {@code lastStep} and keeps the same learning rates. */
@@ -346,55 +319,12 @@ public record TrainSpec(
      * must divide {@link #leafSequences}.
      */
     public TrainSpec withMicroBatching(Precision newPrecision, int newMicroBatch, int newRecomputeLayers) {
-        return new TrainSpec(
-                steps,
-                globalBatch,
-                newMicroBatch,
-                leafSequences() / newMicroBatch,
-                optimizer,
-                schedule,
-                newPrecision,
-                seed,
-                ignoreIndex,
-                loss,
-                nonFinite,
-                validateEvery,
-                validateBatches,
-                newRecomputeLayers,
-                device,
-                skipSamples,
-                reduceDtype,
-                validationRule,
-                kernels);
-    }
-
-    private TrainSpec with(
-            long newSteps,
-            int newGlobalBatch,
-            int newMicroBatch,
-            int newAccumulate,
-            Schedule newSchedule,
-            int newRecomputeLayers) {
-        return new TrainSpec(
-                newSteps,
-                newGlobalBatch,
-                newMicroBatch,
-                newAccumulate,
-                optimizer,
-                newSchedule,
-                precision,
-                seed,
-                ignoreIndex,
-                loss,
-                nonFinite,
-                validateEvery,
-                validateBatches,
-                newRecomputeLayers,
-                device,
-                skipSamples,
-                reduceDtype,
-                validationRule,
-                kernels);
+        return toBuilder()
+                .precision(newPrecision)
+                .microBatch(newMicroBatch)
+                .accumulate(leafSequences() / newMicroBatch)
+                .recomputeLayers(newRecomputeLayers)
+                .build();
     }
 
     /** The settings of distillation, or empty if the run has no teacher. */
@@ -415,5 +345,148 @@ public record TrainSpec(
     /** Returns the number of leaves per step. */
     public int leaves() {
         return globalBatch / leafSequences();
+    }
+
+    /** Collects the values of a {@link TrainSpec}; {@link #build} checks them. */
+    public static final class Builder {
+        private long steps;
+        private int globalBatch;
+        private int microBatch;
+        private int accumulate = 1;
+        private Optimizer optimizer;
+        private Schedule schedule = new Schedule(Schedule.Shape.CONSTANT, 0, 0, 1);
+        private Precision precision = Precision.FP32;
+        private long seed;
+        private int ignoreIndex = IGNORE_NOTHING;
+        private Loss loss = new Loss(Loss.Normalize.MICRO_BATCH, 0, 0, 1);
+        private NonFinite nonFinite = NonFinite.STOP;
+        private long validateEvery;
+        private int validateBatches;
+        private int recomputeLayers;
+        private Device device = Device.CPU;
+        private List<Long> skipSamples = List.of();
+        private ReduceDtype reduceDtype = ReduceDtype.FP32;
+        private ValidationRule validationRule = ValidationRule.FIRST;
+        private Kernels kernels = Kernels.AUTO;
+
+        private Builder() {}
+
+        public Builder steps(long steps) {
+            this.steps = steps;
+            return this;
+        }
+
+        public Builder globalBatch(int globalBatch) {
+            this.globalBatch = globalBatch;
+            return this;
+        }
+
+        public Builder microBatch(int microBatch) {
+            this.microBatch = microBatch;
+            return this;
+        }
+
+        public Builder accumulate(int accumulate) {
+            this.accumulate = accumulate;
+            return this;
+        }
+
+        public Builder optimizer(Optimizer optimizer) {
+            this.optimizer = optimizer;
+            return this;
+        }
+
+        public Builder schedule(Schedule schedule) {
+            this.schedule = schedule;
+            return this;
+        }
+
+        public Builder precision(Precision precision) {
+            this.precision = precision;
+            return this;
+        }
+
+        public Builder seed(long seed) {
+            this.seed = seed;
+            return this;
+        }
+
+        public Builder ignoreIndex(int ignoreIndex) {
+            this.ignoreIndex = ignoreIndex;
+            return this;
+        }
+
+        public Builder loss(Loss loss) {
+            this.loss = loss;
+            return this;
+        }
+
+        public Builder nonFinite(NonFinite nonFinite) {
+            this.nonFinite = nonFinite;
+            return this;
+        }
+
+        public Builder validateEvery(long validateEvery) {
+            this.validateEvery = validateEvery;
+            return this;
+        }
+
+        public Builder validateBatches(int validateBatches) {
+            this.validateBatches = validateBatches;
+            return this;
+        }
+
+        public Builder recomputeLayers(int recomputeLayers) {
+            this.recomputeLayers = recomputeLayers;
+            return this;
+        }
+
+        public Builder device(Device device) {
+            this.device = device;
+            return this;
+        }
+
+        public Builder skipSamples(List<Long> skipSamples) {
+            this.skipSamples = skipSamples;
+            return this;
+        }
+
+        public Builder reduceDtype(ReduceDtype reduceDtype) {
+            this.reduceDtype = reduceDtype;
+            return this;
+        }
+
+        public Builder validationRule(ValidationRule validationRule) {
+            this.validationRule = validationRule;
+            return this;
+        }
+
+        public Builder kernels(Kernels kernels) {
+            this.kernels = kernels;
+            return this;
+        }
+
+        public TrainSpec build() {
+            return new TrainSpec(
+                    steps,
+                    globalBatch,
+                    microBatch,
+                    accumulate,
+                    Objects.requireNonNull(optimizer, "optimizer"),
+                    schedule,
+                    precision,
+                    seed,
+                    ignoreIndex,
+                    loss,
+                    nonFinite,
+                    validateEvery,
+                    validateBatches,
+                    recomputeLayers,
+                    device,
+                    skipSamples,
+                    reduceDtype,
+                    validationRule,
+                    kernels);
+        }
     }
 }

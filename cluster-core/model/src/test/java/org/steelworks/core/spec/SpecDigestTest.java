@@ -35,23 +35,17 @@ public class SpecDigestTest {
                         List.of(),
                         64,
                         DataSpec.Order.PERMUTED),
-                new TrainSpec(
-                        steps,
-                        64,
-                        4,
-                        2,
-                        new TrainSpec.Optimizer(3e-4, 0.9, 0.95, 1e-8, 0.05, List.of("*.bias"), 1.0),
-                        new TrainSpec.Schedule(TrainSpec.Schedule.Shape.COSINE, 1000, 0.0, 16),
-                        TrainSpec.Precision.FP32,
-                        seed,
-                        151643,
-                        new TrainSpec.Loss(TrainSpec.Loss.Normalize.MICRO_BATCH, 0, 0, 1),
-                        TrainSpec.NonFinite.STOP,
-                        0,
-                        100,
-                        0,
-                        TrainSpec.Device.CPU,
-                        List.of()),
+                TrainSpec.builder()
+                        .steps(steps)
+                        .globalBatch(64)
+                        .microBatch(4)
+                        .accumulate(2)
+                        .optimizer(new TrainSpec.Optimizer(3e-4, 0.9, 0.95, 1e-8, 0.05, List.of("*.bias"), 1.0))
+                        .schedule(new TrainSpec.Schedule(TrainSpec.Schedule.Shape.COSINE, 1000, 0.0, 16))
+                        .seed(seed)
+                        .ignoreIndex(151643)
+                        .validateBatches(100)
+                        .build(),
                 new CheckpointSpec(folder + "/ck", 5, keep, keep, 0, "s3://bucket/" + keep),
                 cluster);
     }
@@ -83,7 +77,7 @@ public class SpecDigestTest {
         RunSpec.Training cuda = new RunSpec.Training(
                 cpu.model(),
                 cpu.data(),
-                withDevice(TrainSpec.Device.CUDA, cpu.train()),
+                cpu.train().toBuilder().device(TrainSpec.Device.CUDA).build(),
                 cpu.checkpoint(),
                 cpu.cluster());
 
@@ -100,26 +94,6 @@ public class SpecDigestTest {
                 new RunSpec.Training(plain.model(), plain.data(), train, plain.checkpoint(), ONE_WORKER);
 
         assertThat(SpecDigest.canonicalJson(bf16, Map.of("/a/shards", "ab12"))).contains("\"reduce_dtype\":\"bf16\"");
-    }
-
-    private static TrainSpec withDevice(TrainSpec.Device device, TrainSpec t) {
-        return new TrainSpec(
-                t.steps(),
-                t.globalBatch(),
-                t.microBatch(),
-                t.accumulate(),
-                t.optimizer(),
-                t.schedule(),
-                t.precision(),
-                t.seed(),
-                t.ignoreIndex(),
-                t.loss(),
-                t.nonFinite(),
-                t.validateEvery(),
-                t.validateBatches(),
-                t.recomputeLayers(),
-                device,
-                List.of());
     }
 
     @Test

@@ -8,22 +8,13 @@ public final class TestSettings {
     private TestSettings() {}
 
     public static TrainSpec on(TrainSpec.Device device) {
-        return new TrainSpec(
-                1,
-                1,
-                1,
-                1,
-                new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0, List.of(), 1),
-                new TrainSpec.Schedule(TrainSpec.Schedule.Shape.CONSTANT, 0, 0, 1),
-                TrainSpec.Precision.FP32,
-                1,
-                -100,
-                new TrainSpec.Loss(TrainSpec.Loss.Normalize.MICRO_BATCH, 0, 0, 1),
-                TrainSpec.NonFinite.STOP,
-                0,
-                0,
-                0,
-                device,
-                List.of());
+        return TrainSpec.builder()
+                .steps(1)
+                .globalBatch(1)
+                .microBatch(1)
+                .optimizer(new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0, List.of(), 1))
+                .seed(1)
+                .device(device)
+                .build();
     }
 }
