@@ -97,14 +97,9 @@ public record CheckpointCatalog(Store store) {
     }
 
     /**
-     * Finds the newest checkpoint that the run can resume from and verifies all its checksums. The result's reason
-     * lists the skipped checkpoints.
+     * Finds the newest checkpoint up to {@code maxStep}, inclusive, that the run can resume from, and verifies all its
+     * checksums. The result's reason lists the skipped checkpoints.
      */
-    public Recovery recover(RecoveryRule.Requirements requirements) throws IOException {
-        return recover(requirements, Long.MAX_VALUE);
-    }
-
-    /** Finds the checkpoint to resume from among steps up to {@code maxStep}, inclusive. */
     public Recovery recover(RecoveryRule.Requirements requirements, long maxStep) throws IOException {
         return recover(requirements, maxStep, new VerificationCache());
     }

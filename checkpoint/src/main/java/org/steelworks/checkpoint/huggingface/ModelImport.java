@@ -31,9 +31,6 @@ import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.core.tensor.AlignedBuffers;
-import org.steelworks.core.tensor.DType;
-import org.steelworks.core.tensor.HostTensor;
 
 /**
  * Reads the safetensors weights of a Hugging Face folder as fp32. Supports single and sharded files in F32, BF16 or
@@ -199,17 +196,6 @@ public final class ModelImport implements WeightSource, Closeable {
     void readRaw(Parameter parameter, long firstByte, ByteBuffer out) throws IOException {
         TensorLocation location = location(parameter);
         location.file().read(location.tensor(), firstByte, out);
-    }
-
-    /** Reads a whole parameter into a newly allocated fp32 tensor. */
-    public HostTensor tensor(String name) throws IOException {
-        Parameter parameter = table.find(name);
-        if (parameter == null) {
-            throw new IllegalArgumentException(folder + ": the model has no parameter " + name);
-        }
-        ByteBuffer bytes = AlignedBuffers.allocate(DType.F32, parameter.length());
-        read(parameter, 0, bytes);
-        return new HostTensor(name, DType.F32, parameter.shape(), bytes.flip());
     }
 
     private TensorLocation location(Parameter parameter) {

@@ -136,12 +136,9 @@ public final class JsonLinesFile implements Closeable {
     /**
      * Appends a line with a {@code step} key, unless that step or a later one is already present. Returns whether it
      * was appended.
+     *
+     * @param padding the number of spaces after the object
      */
-    public boolean appendStep(ObjectNode line) throws IOException {
-        return appendStep(line, 0);
-    }
-
-    /** Like {@link #appendStep(ObjectNode)}, with {@code padding} spaces after the object. */
     public boolean appendStep(ObjectNode line, int padding) throws IOException {
         if (!line.path(STEP).isIntegralNumber()) {
             throw new IllegalArgumentException(name + ": the line has no whole number under key step: " + line);

@@ -37,12 +37,8 @@ public final class RetentionRule {
     /**
      * @param published the checkpoints, in any order
      * @param keep the number of valid checkpoints to keep, at least 1
+     * @param permanent the steps whose checkpoints are kept however old they are
      */
-    public static Decision decide(List<Published> published, int keep) {
-        return decide(published, keep, step -> false);
-    }
-
-    /** @param permanent the steps whose checkpoints are kept however old they are */
     public static Decision decide(List<Published> published, int keep, LongPredicate permanent) {
         if (keep < 1) {
             throw new IllegalArgumentException("checkpoint.keep is " + keep + ", must be at least 1");

@@ -84,7 +84,7 @@ class CheckpointCrashTest {
             save(before, 30, 2);
 
             CrashingStore after = before.reopen();
-            CheckpointCatalog.Recovery recovery = new CheckpointCatalog(after).recover(REQUIREMENTS);
+            CheckpointCatalog.Recovery recovery = new CheckpointCatalog(after).recover(REQUIREMENTS, Long.MAX_VALUE);
             assertThat(recovery.checkpoint().manifest().facts().step())
                     .as("seed %d", seed)
                     .isEqualTo(20);
@@ -100,7 +100,7 @@ class CheckpointCrashTest {
     }
 
     private static long recoverAndVerifyStep(CrashingStore store) throws IOException {
-        CheckpointCatalog.Recovery recovery = new CheckpointCatalog(store).recover(REQUIREMENTS);
+        CheckpointCatalog.Recovery recovery = new CheckpointCatalog(store).recover(REQUIREMENTS, Long.MAX_VALUE);
         assertThat(recovery.checkpoint()).as(recovery.reason().english()).isNotNull();
         assertThat(recovery.reason().english()).doesNotContain("skipped step");
         long step = recovery.checkpoint().manifest().facts().step();

@@ -61,11 +61,12 @@ class CheckpointDamageTest {
 
             Files.write(file, original);
         }
-        assertThat(catalog.recover(REQUIREMENTS).checkpoint().name()).isEqualTo(newest.toString());
+        assertThat(catalog.recover(REQUIREMENTS, Long.MAX_VALUE).checkpoint().name())
+                .isEqualTo(newest.toString());
     }
 
     private void assertSkipped(Path file, String damage) throws IOException {
-        CheckpointCatalog.Recovery recovery = catalog.recover(REQUIREMENTS);
+        CheckpointCatalog.Recovery recovery = catalog.recover(REQUIREMENTS, Long.MAX_VALUE);
         assertThat(recovery.checkpoint()).as(damage + ": " + recovery.reason()).isNotNull();
         assertThat(recovery.checkpoint().manifest().facts().step()).as(damage).isEqualTo(10);
         assertThat(recovery.reason().english()).as(damage).contains("skipped step 20: ", file.toString());

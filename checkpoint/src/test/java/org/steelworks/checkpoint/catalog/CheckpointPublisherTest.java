@@ -173,7 +173,7 @@ class CheckpointPublisherTest {
 
         assertThat(store.list("")).containsExactly("step-00000020", "step-00000040");
         assertThat(new CheckpointCatalog(store)
-                        .recover(REQUIREMENTS)
+                        .recover(REQUIREMENTS, Long.MAX_VALUE)
                         .checkpoint()
                         .name())
                 .isEqualTo("memory:step-00000020");
@@ -211,7 +211,7 @@ class CheckpointPublisherTest {
         store.truncate("step-00000030/manifest.json", 500);
         store.makeFolder("step-00000050.tmp");
 
-        CheckpointCatalog.Recovery recovery = new CheckpointCatalog(store).recover(REQUIREMENTS);
+        CheckpointCatalog.Recovery recovery = new CheckpointCatalog(store).recover(REQUIREMENTS, Long.MAX_VALUE);
 
         assertThat(recovery.checkpoint().manifest().facts().step()).isEqualTo(20);
         assertThat(recovery.exact()).isTrue();
@@ -220,7 +220,8 @@ class CheckpointPublisherTest {
                 .contains("buckets-node-1-w0.safetensors")
                 .contains("step 30: not complete: ");
         RecoveryRule.Requirements other = new RecoveryRule.Requirements("else", SampleState.FINGERPRINT, 0, false);
-        assertThat(new CheckpointCatalog(store).recover(other).checkpoint()).isNull();
+        assertThat(new CheckpointCatalog(store).recover(other, Long.MAX_VALUE).checkpoint())
+                .isNull();
     }
 
     @Test

@@ -50,7 +50,7 @@ class ManifestCodecTest {
     void shouldAcceptTheDataLedgersCanonicalJson() {
         CheckpointMetadata original = manifest.facts();
         ShardEntry shard = new ShardEntry("0123456789abcdef".repeat(4), 1000);
-        String ledger = DataLedger.empty()
+        String ledger = DataLedger.empty(List.of(1L))
                 .with(0, new Segment(0, 0, -5, List.of(shard)))
                 .toCanonicalJson();
 

@@ -44,9 +44,10 @@ class GoldenImportTest {
                     .export(source.spec(), source, out);
             try (ModelImport written = ModelImport.open(out, source.spec())) {
                 for (Parameter parameter : source.table().parameters()) {
-                    assertThat(written.tensor(parameter.name()).bytes())
+                    assertThat(ImportedTensors.read(written, parameter.name()).bytes())
                             .as(parameter.name())
-                            .isEqualTo(source.tensor(parameter.name()).bytes());
+                            .isEqualTo(ImportedTensors.read(source, parameter.name())
+                                    .bytes());
                 }
             }
         }
@@ -66,7 +67,8 @@ class GoldenImportTest {
                 ByteBuffer bytes =
                         ByteBuffer.allocate((int) parameter.length() * 4).order(ByteOrder.LITTLE_ENDIAN);
                 file.read(file.header().find(parameter.name()), 0, bytes);
-                assertThat(model.tensor(parameter.name()).bytes()).isEqualTo(bytes.flip());
+                assertThat(ImportedTensors.read(model, parameter.name()).bytes())
+                        .isEqualTo(bytes.flip());
             }
         }
     }

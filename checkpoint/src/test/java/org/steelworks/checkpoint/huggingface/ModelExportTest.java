@@ -75,9 +75,10 @@ class ModelExportTest {
             export(DType.BF16, 1 << 20, null).export(source.spec(), source, folder.resolve("out"));
             try (ModelImport written = ModelImport.open(folder.resolve("out"))) {
                 for (Parameter parameter : source.table().parameters()) {
-                    assertThat(written.tensor(parameter.name()).bytes())
+                    assertThat(ImportedTensors.read(written, parameter.name()).bytes())
                             .as(parameter.name())
-                            .isEqualTo(expected.tensor(parameter.name()).bytes());
+                            .isEqualTo(ImportedTensors.read(expected, parameter.name())
+                                    .bytes());
                 }
             }
         }
@@ -122,8 +123,9 @@ class ModelExportTest {
                     .isEqualTo("model-00004-of-00004.safetensors");
             try (ModelImport written = ModelImport.open(folder.resolve("out"))) {
                 for (Parameter parameter : source.table().parameters()) {
-                    assertThat(written.tensor(parameter.name()).bytes())
-                            .isEqualTo(source.tensor(parameter.name()).bytes());
+                    assertThat(ImportedTensors.read(written, parameter.name()).bytes())
+                            .isEqualTo(ImportedTensors.read(source, parameter.name())
+                                    .bytes());
                 }
             }
         }
@@ -165,7 +167,8 @@ class ModelExportTest {
                 .isEqualTo("[2,1]");
         try (ModelImport written = ModelImport.open(folder.resolve("out"), SampleState.TINY)) {
             for (Parameter parameter : written.table().parameters()) {
-                ByteBuffer bytes = written.tensor(parameter.name()).bytes();
+                ByteBuffer bytes =
+                        ImportedTensors.read(written, parameter.name()).bytes();
                 for (int i = 0; i < parameter.length(); i++) {
                     assertThat(bytes.getFloat(4 * i))
                             .isEqualTo(SampleState.value(
@@ -229,7 +232,7 @@ class ModelExportTest {
         try (ModelImport source = ModelImport.open(TinyModels.folder("f32"))) {
             List<HostTensor> tensors = new ArrayList<>();
             for (Parameter parameter : source.table().parameters()) {
-                tensors.add(source.tensor(parameter.name()));
+                tensors.add(ImportedTensors.read(source, parameter.name()));
             }
             ModelSpec spec = source.spec();
             export(DType.F32, 1 << 20, null).export(spec, new TensorWeights(tensors), folder.resolve("all"));

@@ -51,7 +51,7 @@ class ModelImportTest {
     void shouldReadARangeAsBf16(String name) throws IOException {
         try (ModelImport model = ModelImport.open(TinyModels.folder(name))) {
             Parameter parameter = model.table().parameters().get(0);
-            ByteBuffer fp32Bytes = model.tensor(parameter.name()).bytes();
+            ByteBuffer fp32Bytes = ImportedTensors.read(model, parameter.name()).bytes();
             ByteBuffer range = ByteBuffer.allocate(20 * Short.BYTES).order(fp32Bytes.order());
 
             model.readBf16(parameter, 7, range);
@@ -70,8 +70,9 @@ class ModelImportTest {
             assertThat(single.spec().attention().kvHeads()).isEqualTo(1);
             assertThat(single.table().parameters()).hasSize(27);
             for (Parameter parameter : single.table().parameters()) {
-                assertThat(sharded.tensor(parameter.name()).bytes())
-                        .isEqualTo(single.tensor(parameter.name()).bytes());
+                assertThat(ImportedTensors.read(sharded, parameter.name()).bytes())
+                        .isEqualTo(
+                                ImportedTensors.read(single, parameter.name()).bytes());
             }
         }
     }
@@ -89,8 +90,8 @@ class ModelImportTest {
 
         try (ModelImport linked = ModelImport.open(snapshot);
                 ModelImport plain = ModelImport.open(blobs)) {
-            assertThat(linked.tensor("model.norm.weight").bytes())
-                    .isEqualTo(plain.tensor("model.norm.weight").bytes());
+            assertThat(ImportedTensors.read(linked, "model.norm.weight").bytes())
+                    .isEqualTo(ImportedTensors.read(plain, "model.norm.weight").bytes());
         }
         Files.delete(blobs.resolve(name.equals("f32") ? "model.safetensors" : "model-00002-of-00002.safetensors"));
         assertThatThrownBy(() -> ModelImport.open(snapshot)).hasMessageContaining("is a link to a missing file");
@@ -103,9 +104,10 @@ class ModelImportTest {
                 ModelImport widened = ModelImport.open(TinyModels.folder("f16-widened"))) {
             for (Parameter parameter : half.table().parameters()) {
                 assertThat(half.type(parameter)).isEqualTo(ElementType.F16);
-                assertThat(half.tensor(parameter.name()).bytes())
+                assertThat(ImportedTensors.read(half, parameter.name()).bytes())
                         .as(parameter.name())
-                        .isEqualTo(widened.tensor(parameter.name()).bytes());
+                        .isEqualTo(
+                                ImportedTensors.read(widened, parameter.name()).bytes());
             }
         }
     }
@@ -114,7 +116,7 @@ class ModelImportTest {
     void shouldReadAnyRange() throws IOException {
         try (ModelImport model = ModelImport.open(TinyModels.folder("bf16"))) {
             Parameter head = model.table().find("lm_head.weight");
-            ByteBuffer whole = model.tensor("lm_head.weight").bytes();
+            ByteBuffer whole = ImportedTensors.read(model, "lm_head.weight").bytes();
             ByteBuffer part = ByteBuffer.allocate(5 * 4).order(ByteOrder.LITTLE_ENDIAN);
             model.read(head, 60, part);
 

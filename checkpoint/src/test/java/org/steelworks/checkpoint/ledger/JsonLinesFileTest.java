@@ -20,13 +20,13 @@ class JsonLinesFileTest {
     @Test
     void shouldIgnoreADuplicateStep() throws IOException {
         try (JsonLinesFile metrics = JsonLinesFile.open(store, "run", "metrics.jsonl")) {
-            assertThat(metrics.appendStep(line(1, "a"))).isTrue();
-            assertThat(metrics.appendStep(line(2, "é\n"))).isTrue();
+            assertThat(metrics.appendStep(line(1, "a"), 0)).isTrue();
+            assertThat(metrics.appendStep(line(2, "é\n"), 0)).isTrue();
         }
         try (JsonLinesFile metrics = JsonLinesFile.open(store, "run", "metrics.jsonl")) {
             assertThat(metrics.lastStep()).isEqualTo(2);
-            assertThat(metrics.appendStep(line(2, "again"))).isFalse();
-            assertThat(metrics.appendStep(line(3, "c"))).isTrue();
+            assertThat(metrics.appendStep(line(2, "again"), 0)).isFalse();
+            assertThat(metrics.appendStep(line(3, "c"), 0)).isTrue();
             assertThat(metrics.lines()).isEqualTo(3);
         }
 
@@ -51,7 +51,7 @@ class JsonLinesFileTest {
     @Test
     void shouldRejectAMissingStepOrAnOversizedLine() throws IOException {
         try (JsonLinesFile metrics = JsonLinesFile.open(store, "", "metrics.jsonl")) {
-            assertThatThrownBy(() -> metrics.appendStep(JsonNodeFactory.instance.objectNode()))
+            assertThatThrownBy(() -> metrics.appendStep(JsonNodeFactory.instance.objectNode(), 0))
                     .hasMessageContaining("key step");
             assertThatThrownBy(() -> metrics.append(line(1, "x".repeat(JsonLinesFile.MAX_LINE_BYTES))))
                     .hasMessageContaining("exceeds the limit");

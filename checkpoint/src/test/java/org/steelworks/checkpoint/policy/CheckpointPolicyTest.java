@@ -34,10 +34,11 @@ class CheckpointPolicyTest {
 
     @Test
     void shouldKeepTheNewestValidCheckpoints() {
-        assertThat(RetentionRule.decide(List.of(valid(10), valid(20), valid(30)), 2)
+        assertThat(RetentionRule.decide(List.of(valid(10), valid(20), valid(30)), 2, step -> false)
                         .stepsToDelete())
                 .containsExactly(10L);
-        assertThat(RetentionRule.decide(List.of(valid(10), valid(20)), 3).stepsToDelete())
+        assertThat(RetentionRule.decide(List.of(valid(10), valid(20)), 3, step -> false)
+                        .stepsToDelete())
                 .isEmpty();
     }
 
@@ -45,22 +46,26 @@ class CheckpointPolicyTest {
     void shouldNeverDeleteTheLastValidCheckpoint() {
         List<RetentionRule.Published> checkpoints = List.of(valid(10), broken(20), broken(30), broken(40));
 
-        assertThat(RetentionRule.decide(checkpoints, 1).stepsToDelete()).isEmpty();
-        assertThat(RetentionRule.decide(List.of(broken(5), valid(10), broken(20)), 1)
+        assertThat(RetentionRule.decide(checkpoints, 1, step -> false).stepsToDelete())
+                .isEmpty();
+        assertThat(RetentionRule.decide(List.of(broken(5), valid(10), broken(20)), 1, step -> false)
                         .stepsToDelete())
                 .containsExactly(5L);
-        assertThat(RetentionRule.decide(List.of(broken(5), broken(6)), 1).stepsToDelete())
+        assertThat(RetentionRule.decide(List.of(broken(5), broken(6)), 1, step -> false)
+                        .stepsToDelete())
                 .isEmpty();
-        assertThatThrownBy(() -> RetentionRule.decide(checkpoints, 0)).hasMessageContaining("checkpoint.keep");
+        assertThatThrownBy(() -> RetentionRule.decide(checkpoints, 0, step -> false))
+                .hasMessageContaining("checkpoint.keep");
     }
 
     @Test
     void shouldNotEvictStepBasedCheckpointsForTimeBasedOnes() {
         List<RetentionRule.Published> all = List.of(valid(10), valid(20), timed(21), timed(22), timed(23));
-        assertThat(RetentionRule.decide(all, 2).stepsToDelete()).containsExactly(21L);
+        assertThat(RetentionRule.decide(all, 2, step -> false).stepsToDelete()).containsExactly(21L);
 
         List<RetentionRule.Published> later = List.of(valid(10), valid(20), timed(22), timed(23), valid(30));
-        assertThat(RetentionRule.decide(later, 2).stepsToDelete()).containsExactly(10L, 22L);
+        assertThat(RetentionRule.decide(later, 2, step -> false).stepsToDelete())
+                .containsExactly(10L, 22L);
     }
 
     private static RetentionRule.Published timed(long step) {

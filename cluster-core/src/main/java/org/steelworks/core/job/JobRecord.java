@@ -84,8 +84,4 @@ public record JobRecord(String id, long version, Live live, Deletion deletion, W
             return Optional.empty();
         }
     }
-
-    JobRecord withVersion(long next) {
-        return new JobRecord(id, next, live, deletion, usage);
-    }
 }

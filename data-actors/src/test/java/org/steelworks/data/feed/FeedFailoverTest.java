@@ -131,7 +131,7 @@ class FeedFailoverTest {
     /** Returns a ledger with 20 initial blocks, and 12 more added after step 2. */
     private DataLedger ledgerWithAddedData() throws IOException {
         List<ListedShard> all = new ArrayList<>();
-        DataLedger ledger = DataLedger.empty();
+        DataLedger ledger = DataLedger.empty(List.of(1L));
         ShardSet.Requirements requirements = new ShardSet.Requirements(BLOCK_TOKENS, -1, ShardSet.ShardOrder.AS_PACKED);
         for (String part : List.of("shared", "shared-more")) {
             try (ShardSet set = ShardSet.open(List.of(folder.resolve(part)), requirements)) {

@@ -22,7 +22,7 @@ class SampleOrderTest {
 
     @Test
     void shouldUseEveryBlockOncePerEpoch() {
-        DataLedger ledger = append(DataLedger.empty(), 0, 7, 5);
+        DataLedger ledger = append(DataLedger.empty(List.of(1L)), 0, 7, 5);
         for (SampleOrder order : orders(ledger)) {
             assertThat(samples(order, 0, 12))
                     .containsExactlyInAnyOrder(LongStream.range(0, 12).boxed().toArray(Long[]::new));
@@ -35,7 +35,7 @@ class SampleOrderTest {
 
     @Test
     void shouldReshuffleEachEpoch() {
-        DataLedger ledger = append(DataLedger.empty(), 0, 50);
+        DataLedger ledger = append(DataLedger.empty(List.of(1L)), 0, 50);
         SampleOrder order = SampleOrder.permuted(3407, ledger);
         assertThat(samples(order, 0, 50)).isNotEqualTo(samples(order, 50, 100));
         assertThat(samples(SampleOrder.permuted(3408, ledger), 0, 50)).isNotEqualTo(samples(order, 0, 50));
@@ -67,7 +67,7 @@ class SampleOrderTest {
     void shouldPreserveConsumedSamplesAndMixRemainingWithAppendedBlocks(long seed) {
         Random random = new Random(seed);
         for (Function<DataLedger, SampleOrder> orderFactory : orderFactories()) {
-            DataLedger before = append(DataLedger.empty(), 0, 5 + random.nextInt(20), 1 + random.nextInt(9));
+            DataLedger before = append(DataLedger.empty(List.of(1L)), 0, 5 + random.nextInt(20), 1 + random.nextInt(9));
             long oldBlockCount = before.blocks();
             long appendAtSample = random.nextInt((int) (3 * oldBlockCount));
             DataLedger after = append(before, appendAtSample, 1 + random.nextInt(12));
@@ -95,7 +95,7 @@ class SampleOrderTest {
     @Test
     void shouldDeliverEveryBlockEquallyOftenThroughManyAppends() {
         Random random = new Random(5);
-        DataLedger ledger = append(DataLedger.empty(), 0, 10);
+        DataLedger ledger = append(DataLedger.empty(List.of(1L)), 0, 10);
         long appendAtSample = 0;
         for (int i = 0; i < 6; i++) {
             appendAtSample += random.nextInt(4);
@@ -127,7 +127,7 @@ class SampleOrderTest {
     }
 
     private DataLedger randomLedger(Random random) {
-        DataLedger ledger = append(DataLedger.empty(), 0, 3 + random.nextInt(30));
+        DataLedger ledger = append(DataLedger.empty(List.of(1L)), 0, 3 + random.nextInt(30));
         long appendAtSample = 0;
         for (int i = 0; i < 4; i++) {
             appendAtSample += random.nextInt(60);

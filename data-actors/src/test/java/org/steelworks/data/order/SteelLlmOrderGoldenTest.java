@@ -71,7 +71,7 @@ class SteelLlmOrderGoldenTest {
                 assertThat(set.members())
                         .extracting(m -> m.shard().file().getFileName().toString())
                         .containsExactlyElementsOf(texts(row.path("files")));
-                DataLedger ledger = append(DataLedger.empty(), candidates(set), 0);
+                DataLedger ledger = append(DataLedger.empty(List.of(1L)), candidates(set), 0);
                 assertThat(ledger.blocks()).isEqualTo(row.path("epoch_len").asLong());
                 SampleOrder order = row.path("shuffle").asBoolean()
                         ? SampleOrder.steelLlm(row.path("seed_used").asLong(), ledger)
@@ -91,7 +91,7 @@ class SteelLlmOrderGoldenTest {
         for (JsonNode row : Goldens.json(STEP3 + "open/packed_resume_add.json")) {
             long consumed = row.path("consumed").asLong();
             try (ShardSet set = open("chat_p1", 65)) {
-                DataLedger base = append(DataLedger.empty(), pick(set, row.path("base_files")), 0);
+                DataLedger base = append(DataLedger.empty(List.of(1L)), pick(set, row.path("base_files")), 0);
                 SampleOrder baseOrder = SampleOrder.steelLlm(APPEND_CASE_SEED, base);
                 for (int i = 0; i < 30; i++) {
                     assertThat(baseOrder.blockOf(consumed + i))

@@ -15,7 +15,6 @@ import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.model.VectorKind;
 import org.steelworks.core.tensor.AlignedBuffers;
-import org.steelworks.core.tensor.Bfloat16;
 import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.HostTensor;
@@ -93,32 +92,6 @@ public final class FlatVectors {
         return vector.kind() == VectorKind.MATMUL ? matrixType : DType.F32;
     }
 
-    /**
-     * Wraps fp32 buffers without copying.
-     *
-     * @param buffers one per vector, allocated by {@link AlignedBuffers} with exactly the vector's size
-     */
-    public static FlatVectors wrap(ParameterTable table, List<ByteBuffer> buffers) {
-        List<FlatVector> vectors = table.vectors();
-        if (buffers.size() != vectors.size()) {
-            throw new IllegalArgumentException(
-                    "the model has " + vectors.size() + " flat vectors, " + buffers.size() + " buffers were given");
-        }
-        List<ByteBuffer> views = new ArrayList<>();
-        for (FlatVector vector : vectors) {
-            ByteBuffer buffer = buffers.get(vector.ordinal());
-            if (!buffer.isDirect()
-                    || buffer.remaining() != vector.length() * Float.BYTES
-                    || buffer.slice().alignmentOffset(0, AlignedBuffers.ALIGNMENT) != 0) {
-                throw new IllegalArgumentException("flat vector " + vector.ordinal() + " needs a direct buffer of "
-                        + vector.length() * Float.BYTES + " bytes at a " + AlignedBuffers.ALIGNMENT
-                        + "-byte boundary, not " + buffer);
-            }
-            views.add(buffer.slice().order(ByteOrder.LITTLE_ENDIAN));
-        }
-        return new FlatVectors(table, views, DType.F32);
-    }
-
     /** Returns randomly initialized weights for a seed. */
     public static FlatVectors initial(ParameterTable table, long seed) {
         FlatVectors weights = zeros(table);
@@ -127,38 +100,6 @@ public final class FlatVectors {
                     piece.parameter(), seed, piece.first(), weights.bytes(piece).asFloatBuffer());
         }
         return weights;
-    }
-
-    /** Copies an fp32 state dict, which must contain every parameter with the right shape. */
-    public static FlatVectors of(ParameterTable table, Map<String, HostTensor> tensors) {
-        FlatVectors vectors = zeros(table);
-        for (Parameter parameter : table.parameters()) {
-            HostTensor tensor = tensors.get(parameter.name());
-            if (tensor == null) {
-                throw new IllegalArgumentException("the weights lack tensor " + parameter.name());
-            }
-            if (tensor.dtype() != DType.F32 || !tensor.shape().equals(parameter.shape())) {
-                throw new IllegalArgumentException("tensor " + parameter.name() + " is " + tensor.dtype() + " "
-                        + tensor.shape() + ", the model needs F32 " + parameter.shape());
-            }
-            vectors.bytes(parameter).put(tensor.bytes());
-        }
-        return vectors;
-    }
-
-    /** Converts the matrices of these fp32 vectors to bf16. The other vectors are shared, not copied. */
-    public FlatVectors withBf16Matrices() {
-        List<ByteBuffer> converted = new ArrayList<>();
-        for (FlatVector vector : table.vectors()) {
-            ByteBuffer values = bytes(vector.ordinal());
-            if (vector.kind() == VectorKind.MATMUL) {
-                ByteBuffer bf16Values = AlignedBuffers.allocate(DType.BF16, vector.length());
-                Bfloat16.narrow(values, bf16Values.duplicate().order(ByteOrder.LITTLE_ENDIAN));
-                values = bf16Values;
-            }
-            converted.add(values);
-        }
-        return new FlatVectors(table, converted, DType.BF16);
     }
 
     /**

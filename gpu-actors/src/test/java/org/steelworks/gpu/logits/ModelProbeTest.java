@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.steelworks.core.tensor.HostTensor;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.TestVectors;
 import org.steelworks.gpu.fixture.TinyModels;
-import org.steelworks.gpu.tensor.FlatVectors;
 
 class ModelProbeTest {
     private final Map<String, HostTensor> io = GoldenFiles.tensors("raw_raw/io.safetensors");
@@ -23,7 +23,7 @@ class ModelProbeTest {
     void computesLogitsLossAndGradientsFromNamedTensors() {
         int ignoreIndex = manifest.get("ignore_index").asInt();
         OnDevice.run(library -> {
-            try (ModelProbe probe = new ModelProbe(library, FlatVectors.of(TinyModels.table("raw_raw"), stateDict))) {
+            try (ModelProbe probe = new ModelProbe(library, TestVectors.of(TinyModels.table("raw_raw"), stateDict))) {
                 HostTensor logits = probe.logits(io.get("input_ids"), () -> false);
                 assertThat(logits.shape()).isEqualTo(io.get("logits").shape());
                 float[] expected = GoldenFiles.floats(io.get("logits"));
@@ -53,10 +53,10 @@ class ModelProbeTest {
         Map<String, HostTensor> broken = new HashMap<>(stateDict);
         broken.remove("model.layers.2.mlp.up_proj.weight");
         OnDevice.run(library -> {
-            assertThatThrownBy(() -> FlatVectors.of(TinyModels.table("raw_raw"), broken))
+            assertThatThrownBy(() -> TestVectors.of(TinyModels.table("raw_raw"), broken))
                     .hasMessage("the weights lack tensor model.layers.2.mlp.up_proj.weight");
             broken.put("model.layers.2.mlp.up_proj.weight", stateDict.get("model.layers.2.mlp.down_proj.weight"));
-            assertThatThrownBy(() -> FlatVectors.of(TinyModels.table("raw_raw"), broken))
+            assertThatThrownBy(() -> TestVectors.of(TinyModels.table("raw_raw"), broken))
                     .hasMessage(
                             "tensor model.layers.2.mlp.up_proj.weight is F32 [64, 18], the model needs F32 [18, 64]");
         });
@@ -65,7 +65,7 @@ class ModelProbeTest {
     @Test
     void targetsMustHaveTheShapeOfInputIds() {
         OnDevice.run(library -> {
-            try (ModelProbe probe = new ModelProbe(library, FlatVectors.of(TinyModels.table("raw_raw"), stateDict))) {
+            try (ModelProbe probe = new ModelProbe(library, TestVectors.of(TinyModels.table("raw_raw"), stateDict))) {
                 assertThatThrownBy(() -> probe.loss(io.get("input_ids"), io.get("loss"), 0, () -> false))
                         .hasMessageContaining("input_ids [2, 48] and targets [1]");
             }

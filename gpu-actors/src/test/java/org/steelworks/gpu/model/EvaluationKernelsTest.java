@@ -15,6 +15,7 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.KeptKernels;
 import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.TestVectors;
 import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.kernel.source.KernelEquivalences;
@@ -84,8 +85,8 @@ class EvaluationKernelsTest {
         ByteBuffer logits =
                 AlignedBuffers.allocate(DType.F32, host.table().spec().vocabSize());
         try (SteelDecoder decoder = new SteelDecoder(library, host.table(), precision);
-                DeviceVectors weights =
-                        decoder.bind(precision == TrainSpec.Precision.FP32 ? host : host.withBf16Matrices());
+                DeviceVectors weights = decoder.bind(
+                        precision == TrainSpec.Precision.FP32 ? host : TestVectors.withBf16Matrices(host));
                 KvCache cache = decoder.cache(8);
                 KvCache copy = decoder.cache(8);
                 DeviceTensor previousHiddenState = decoder.dummyHiddenState();

@@ -19,6 +19,7 @@ import org.steelworks.core.tensor.HostTensor;
 import org.steelworks.core.tensor.Nf4;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.TestVectors;
 import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.FlatVectors;
@@ -58,7 +59,7 @@ class Nf4Test {
         table.parameters().stream()
                 .filter(parameter -> parameter.name().endsWith("proj.weight"))
                 .forEach(matrix -> Nf4.round(rounded.bytes(matrix).asFloatBuffer()));
-        FlatVectors expected = type == DType.BF16 ? rounded.withBf16Matrices() : rounded;
+        FlatVectors expected = type == DType.BF16 ? TestVectors.withBf16Matrices(rounded) : rounded;
 
         OnDevice.run(placement, library -> {
             long openBefore = library.memory().openTensors();

@@ -20,6 +20,7 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.HostTensor;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.TestVectors;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.tensor.FlatVectors;
 
@@ -48,7 +49,7 @@ public class SteelDecoderGoldenTest {
             JsonNode tolerances = manifest.get("tolerances");
             Map<String, HostTensor> io = GoldenFiles.tensors(variant + "/io.safetensors");
             ParameterTable table = ParameterTable.of(GoldenFiles.spec(variant));
-            FlatVectors weights = FlatVectors.of(table, GoldenFiles.tensors(variant + "/model.safetensors"));
+            FlatVectors weights = TestVectors.of(table, GoldenFiles.tensors(variant + "/model.safetensors"));
             HostTensor ids = io.get("input_ids");
             MicroBatch batch = MicroBatch.of(GoldenFiles.longs(ids), GoldenFiles.longs(io.get("targets")), (int)
                     ids.shape().extent(0));

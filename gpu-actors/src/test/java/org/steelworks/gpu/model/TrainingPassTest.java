@@ -16,6 +16,7 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.HostTensor;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.TestVectors;
 import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.objective.CausalLmLoss;
@@ -191,8 +192,8 @@ class TrainingPassTest {
         Map<String, HostTensor> stateDict = new HashMap<>(weights.tensors());
         HostTensor embedding = stateDict.get("model.embed_tokens.weight");
         stateDict.put("lm_head.weight", embedding);
-        FlatVectors untiedWeights = FlatVectors.of(table, stateDict);
-        FlatVectors tiedWeights = FlatVectors.of(tiedTable, stateDict);
+        FlatVectors untiedWeights = TestVectors.of(table, stateDict);
+        FlatVectors tiedWeights = TestVectors.of(tiedTable, stateDict);
         onDevice(library -> {
             FlatVectors untied = FlatVectors.zeros(table);
             FlatVectors tied = FlatVectors.zeros(tiedTable);

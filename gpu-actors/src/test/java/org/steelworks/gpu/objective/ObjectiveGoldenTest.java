@@ -18,6 +18,7 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.HostTensor;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.TestVectors;
 import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.GradientTarget;
@@ -88,7 +89,7 @@ public class ObjectiveGoldenTest {
     private static MicroBatchLoss forwardBackward(
             SteelDecoder decoder, MicroBatch batch, TokenObjective objective, FlatVectors gradient, double divisor) {
         try (DeviceVectors weights = decoder.bind(
-                        FlatVectors.of(gradient.table(), GoldenFiles.tensors("tuning/policy.safetensors")));
+                        TestVectors.of(gradient.table(), GoldenFiles.tensors("tuning/policy.safetensors")));
                 DeviceVectors sums = decoder.bind(gradient)) {
             GradientTarget target = new GradientTarget(sums, false, 1 / divisor);
             MicroBatchLoss loss =

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.ArrayList;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
@@ -17,6 +15,7 @@ import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.TestVectors;
 import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.kernel.HostCopy;
 
@@ -62,21 +61,6 @@ class FlatVectorsTest {
     }
 
     @Test
-    void shouldRejectUnalignedHeapOrMissingBuffers() {
-        List<ByteBuffer> buffers = new ArrayList<>();
-        for (FlatVector vector : table.vectors()) {
-            buffers.add(AlignedBuffers.allocate(DType.F32, vector.length()));
-        }
-        FlatVectors.wrap(table, buffers);
-        int bytes = buffers.get(0).capacity();
-        buffers.set(0, AlignedBuffers.allocate(bytes + 4).slice(4, bytes));
-        assertThatThrownBy(() -> FlatVectors.wrap(table, buffers)).hasMessageContaining("64-byte boundary");
-        buffers.set(0, ByteBuffer.allocate(bytes));
-        assertThatThrownBy(() -> FlatVectors.wrap(table, buffers)).hasMessageContaining("direct buffer");
-        assertThatThrownBy(() -> FlatVectors.wrap(table, List.of())).hasMessageContaining("0 buffers were given");
-    }
-
-    @Test
     void shouldShareMemoryBetweenViewAndBuffer() {
         OnDevice.run(library -> {
             ByteBuffer buffer = AlignedBuffers.allocate(DType.F32, 4);
@@ -111,7 +95,7 @@ class FlatVectorsTest {
         int matmulVectorIndex = table.vector(1, VectorKind.MATMUL).ordinal();
         fp32.bytes(matmulVectorIndex).putFloat(4, 1.004f);
 
-        FlatVectors mixedPrecision = fp32.withBf16Matrices();
+        FlatVectors mixedPrecision = TestVectors.withBf16Matrices(fp32);
 
         assertThat(mixedPrecision.bytes(matmulVectorIndex).remaining())
                 .isEqualTo(fp32.bytes(matmulVectorIndex).remaining() / 2);

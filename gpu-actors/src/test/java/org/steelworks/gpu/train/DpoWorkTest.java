@@ -18,6 +18,7 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.HostTensor;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.TestVectors;
 import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.GradientTarget;
@@ -89,7 +90,7 @@ class DpoWorkTest {
             FlatVectors gradient = FlatVectors.zeros(TinyModels.table("raw_raw"));
             try (SteelDecoder decoder = new SteelDecoder(library, gradient.table(), TrainSpec.Precision.FP32);
                     DeviceVectors policy = decoder.bind(
-                            FlatVectors.of(gradient.table(), GoldenFiles.tensors("tuning/policy.safetensors")));
+                            TestVectors.of(gradient.table(), GoldenFiles.tensors("tuning/policy.safetensors")));
                     DeviceVectors referenceWeights = decoder.bind(TinyModels.weights("raw_raw"));
                     DeviceVectors gradients = decoder.bindWithoutLoading(gradient)) {
                 DpoWork computedReference = new DpoWork(decoder, setup(), () -> referenceWeights);

@@ -14,6 +14,7 @@ import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.gpu.fixture.GoldenFiles;
+import org.steelworks.gpu.fixture.TestVectors;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.state.RunMemory;
 import org.steelworks.gpu.state.StateSource;
@@ -88,7 +89,7 @@ record ReferenceRun(RunSetup setup, String variant, int[] tokens) {
     }
 
     private StateSource initialWeights() {
-        FlatVectors weights = FlatVectors.of(
+        FlatVectors weights = TestVectors.of(
                 ParameterTable.of(GoldenFiles.spec(variant)), GoldenFiles.tensors(variant + "/model.safetensors"));
         return (Base base, Bucket bucket, ByteBuffer weightsOut, ByteBuffer firstMoment, ByteBuffer secondMoment) ->
                 weightsOut.duplicate().put(weights.bytes(bucket));

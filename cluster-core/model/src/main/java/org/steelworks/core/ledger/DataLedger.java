@@ -40,11 +40,6 @@ public record DataLedger(List<SetLedger> sets, List<WeightChange> changes) {
         }
     }
 
-    /** Returns an empty ledger with a single set. */
-    public static DataLedger empty() {
-        return empty(List.of(1L));
-    }
-
     /** Returns an empty ledger with one set per weight; see {@link Mixture#integerWeights}. */
     public static DataLedger empty(List<Long> weights) {
         return new DataLedger(

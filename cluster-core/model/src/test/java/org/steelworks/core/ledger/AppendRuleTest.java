@@ -14,7 +14,7 @@ class AppendRuleTest {
 
     @Test
     void shouldCreateTheFirstSegmentOfAnEmptyLedger() {
-        DataLedger ledger = assertAccepted(AppendRule.decide(DataLedger.empty(), List.of(A, B), 0));
+        DataLedger ledger = assertAccepted(AppendRule.decide(DataLedger.empty(List.of(1L)), List.of(A, B), 0));
         assertThat(ledger.blocks()).isEqualTo(14);
         assertThat(ledger.sets().get(0).segments()).hasSize(1);
         assertThat(ledger.sets().get(0).segments().get(0).carried()).isZero();
@@ -22,7 +22,7 @@ class AppendRuleTest {
 
     @Test
     void shouldCarryUnconsumedBlocksIntoTheNewSegment() {
-        DataLedger ledger = assertAccepted(AppendRule.decide(DataLedger.empty(), List.of(A), 0));
+        DataLedger ledger = assertAccepted(AppendRule.decide(DataLedger.empty(List.of(1L)), List.of(A), 0));
         assertThat(blocksCarriedOverAt(ledger, 0)).isEqualTo(10);
         assertThat(blocksCarriedOverAt(ledger, 3)).isEqualTo(7);
         assertThat(blocksCarriedOverAt(ledger, 10)).as("at an epoch boundary").isZero();
@@ -37,7 +37,7 @@ class AppendRuleTest {
 
     @Test
     void shouldRejectAndNameDuplicateShards() {
-        DataLedger ledger = assertAccepted(AppendRule.decide(DataLedger.empty(), List.of(A, B), 0));
+        DataLedger ledger = assertAccepted(AppendRule.decide(DataLedger.empty(List.of(1L)), List.of(A, B), 0));
         AppendRule.Candidate copy = new AppendRule.Candidate(0, "copy-of-b.bin", B.entry());
         assertThat(AppendRule.decide(ledger, List.of(C, copy), 5))
                 .isInstanceOfSatisfying(AppendRule.Refuse.class, refuse -> assertThat(refuse.reason())
@@ -98,16 +98,17 @@ class AppendRuleTest {
 
     @Test
     void shouldRejectRetroactiveOrEmptyAdditions() {
-        DataLedger ledger = assertAccepted(AppendRule.decide(DataLedger.empty(), List.of(A), 0));
+        DataLedger ledger = assertAccepted(AppendRule.decide(DataLedger.empty(List.of(1L)), List.of(A), 0));
         DataLedger twoSegments = assertAccepted(AppendRule.decide(ledger, List.of(B), 8));
         assertThat(AppendRule.decide(twoSegments, List.of(C), 7)).isInstanceOf(AppendRule.Refuse.class);
         assertThat(AppendRule.decide(twoSegments, List.of(), 9)).isInstanceOf(AppendRule.Refuse.class);
-        assertThat(AppendRule.decide(DataLedger.empty(), List.of(A), 1)).isInstanceOf(AppendRule.Refuse.class);
+        assertThat(AppendRule.decide(DataLedger.empty(List.of(1L)), List.of(A), 1))
+                .isInstanceOf(AppendRule.Refuse.class);
     }
 
     @Test
     void shouldWriteCanonicalJson() {
-        DataLedger ledger = assertAccepted(AppendRule.decide(DataLedger.empty(), List.of(A), 0));
+        DataLedger ledger = assertAccepted(AppendRule.decide(DataLedger.empty(List.of(1L)), List.of(A), 0));
         DataLedger twoSegments = assertAccepted(AppendRule.decide(ledger, List.of(B), 8));
         assertThat(twoSegments.toCanonicalJson())
                 .isEqualTo(
@@ -115,15 +116,16 @@ class AppendRuleTest {
                                 + "a".repeat(64)
                                 + "\"}]},{\"carried\":2,\"first_sample\":8,\"key\":1,\"shards\":[{\"blocks\":4,\"sha256\":\""
                                 + "b".repeat(64) + "\"}]}]}");
-        assertThat(DataLedger.empty().toCanonicalJson()).isEqualTo("{\"segments\":[]}");
+        assertThat(DataLedger.empty(List.of(1L)).toCanonicalJson()).isEqualTo("{\"segments\":[]}");
     }
 
     @Test
     void shouldRejectAnInconsistentLedger() {
         Segment first = new Segment(0, 0, 0, List.of(A.entry()));
-        assertThatThrownBy(() -> DataLedger.empty().with(0, new Segment(3, 0, 0, List.of(A.entry()))))
+        assertThatThrownBy(() -> DataLedger.empty(List.of(1L)).with(0, new Segment(3, 0, 0, List.of(A.entry()))))
                 .isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> DataLedger.empty().with(0, first).with(0, new Segment(4, 9, 1, List.of(B.entry()))))
+        assertThatThrownBy(() ->
+                        DataLedger.empty(List.of(1L)).with(0, first).with(0, new Segment(4, 9, 1, List.of(B.entry()))))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("carries 9")
                 .hasMessageContaining("had 6 left");
@@ -136,7 +138,7 @@ class AppendRuleTest {
 
     @Test
     void shouldReturnTheLedgerPrefixUsedBeforeASample() {
-        DataLedger oneSegment = assertAccepted(AppendRule.decide(DataLedger.empty(), List.of(A), 0));
+        DataLedger oneSegment = assertAccepted(AppendRule.decide(DataLedger.empty(List.of(1L)), List.of(A), 0));
         DataLedger twoSegments = assertAccepted(AppendRule.decide(oneSegment, List.of(B), 3));
         DataLedger threeSegments = assertAccepted(AppendRule.decide(twoSegments, List.of(C), 3));
         assertThat(threeSegments.usedBefore(0)).isEqualTo(oneSegment);
@@ -157,7 +159,7 @@ class AppendRuleTest {
 
     @Test
     void shouldLocateBlocks() {
-        DataLedger ledger = assertAccepted(AppendRule.decide(DataLedger.empty(), List.of(A, B), 0));
+        DataLedger ledger = assertAccepted(AppendRule.decide(DataLedger.empty(List.of(1L)), List.of(A, B), 0));
         BlockTable table = new BlockTable(assertAccepted(AppendRule.decide(ledger, List.of(C), 2)));
         assertThat(table.blocks()).isEqualTo(20);
         BlockTable mixed =

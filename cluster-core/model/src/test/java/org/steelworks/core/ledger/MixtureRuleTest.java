@@ -75,7 +75,8 @@ class MixtureRuleTest {
 
     @Test
     void shouldRejectWeightsForASingleSet() {
-        DataLedger singleSet = assertAccepted(AppendRule.decide(DataLedger.empty(), List.of(shard(0, 'a', 10)), 0));
+        DataLedger singleSet =
+                assertAccepted(AppendRule.decide(DataLedger.empty(List.of(1L)), List.of(shard(0, 'a', 10)), 0));
         assertThat(MixtureRule.decide(singleSet, List.of(3L), 9))
                 .isInstanceOfSatisfying(AppendRule.Refuse.class, refuse -> assertThat(refuse.reason())
                         .contains("one shard set"));

@@ -98,17 +98,10 @@ public final class UnitHost extends AbstractBehavior<UnitHost.Command> {
     private boolean idle;
 
     /**
-     * Creates a host that runs units in this process.
-     *
-     * @param threads the number of operator threads. Streams run on the blocking dispatcher.
-     */
-    public static Behavior<Command> create(int threads) {
-        return create(threads, null);
-    }
-
-    /**
      * Creates a host that runs units in child processes, and so opens no input or model files itself. If
      * {@code processes} is null, units run in this process.
+     *
+     * @param threads the number of operator threads. Streams run on the blocking dispatcher.
      */
     public static Behavior<Command> create(int threads, UnitProcesses processes) {
         return Behaviors.setup(context ->

@@ -77,11 +77,6 @@ public record PrepareSpec(
                 sets, out, ReadingRules.CORRECTED, 0, parallelism, DEFAULT_UNIT_BYTES, DEFAULT_MAX_LINE_BYTES);
     }
 
-    /** Traces every document or none. */
-    public PrepareSpec withTrace(boolean on) {
-        return withTraceSample(on ? TRACE_ALL : 0);
-    }
-
     /** Traces a sample of the given size. */
     public PrepareSpec withTraceSample(int documents) {
         return new PrepareSpec(sets, out, rules, documents, parallelism, unitBytes, longestLine);
@@ -89,10 +84,6 @@ public record PrepareSpec(
 
     public PrepareSpec withRules(ReadingRules newRules) {
         return new PrepareSpec(sets, out, newRules, traceDocuments, parallelism, unitBytes, longestLine);
-    }
-
-    public PrepareSpec withUnitBytes(long bytes) {
-        return new PrepareSpec(sets, out, rules, traceDocuments, parallelism, bytes, longestLine);
     }
 
     public PrepareSpec withMaxLineBytes(int bytes) {

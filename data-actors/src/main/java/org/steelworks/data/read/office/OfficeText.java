@@ -25,10 +25,6 @@ public record OfficeText(String text, List<String> warnings) {
     private static final int HEADER_BYTES = 1024;
     private static final int MAX_WARNINGS = 100;
 
-    static OfficeText extract(Path file) throws IOException {
-        return extract(file, () -> {});
-    }
-
     /**
      * Extracts the text. The format is detected from the content, because documents often have the extension of a
      * related format.

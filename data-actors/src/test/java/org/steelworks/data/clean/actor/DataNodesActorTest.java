@@ -38,6 +38,7 @@ import org.steelworks.data.clean.flow.PrepareFlow;
 import org.steelworks.data.clean.flow.PrepareProgress;
 import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.PrepareSpec;
+import org.steelworks.data.clean.flow.PrepareSpecs;
 import org.steelworks.data.clean.flow.ProgressListener;
 import org.steelworks.data.clean.flow.ProgressListener.EventType;
 import org.steelworks.data.clean.flow.ProgressListener.NodeEvent;
@@ -108,9 +109,8 @@ class DataNodesActorTest {
                 RawFormat.AUTO,
                 RECIPE.read().recipe(),
                 RECIPE.read().digest());
-        return PrepareSpec.of(List.of(set), temp.resolve(out), 2)
-                .withTrace(true)
-                .withUnitBytes(1500);
+        return PrepareSpecs.withUnitBytes(
+                PrepareSpec.of(List.of(set), temp.resolve(out), 2).withTraceSample(PrepareSpec.TRACE_ALL), 1500);
     }
 
     private Map<String, String> referenceResult() throws Exception {
@@ -127,7 +127,7 @@ class DataNodesActorTest {
     }
 
     private ActorRef<UnitHost.Command> host(int threads) {
-        return kit.spawn(UnitHost.create(threads));
+        return kit.spawn(UnitHost.create(threads, null));
     }
 
     /** Registers a test probe as a host. */
@@ -378,7 +378,7 @@ class DataNodesActorTest {
                 IntStream.range(0, 70_000)
                         .mapToObj(i -> "{\"text\": \"document number " + i % 50_000 + "\"}")
                         .toList());
-        PrepareSpec spec = spec("out").withTrace(false).withUnitBytes(400_000);
+        PrepareSpec spec = PrepareSpecs.withUnitBytes(spec("out").withTraceSample(0), 400_000);
         host(1);
         CompletableFuture<SearchTask> lostTask = new CompletableFuture<>();
         ActorRef<UnitHost.Command> crashingHost = kit.spawn(

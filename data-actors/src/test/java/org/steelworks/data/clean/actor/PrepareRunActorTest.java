@@ -46,6 +46,7 @@ import org.steelworks.data.clean.flow.PreparePlan;
 import org.steelworks.data.clean.flow.PrepareProgress;
 import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.PrepareSpec;
+import org.steelworks.data.clean.flow.PrepareSpecs;
 import org.steelworks.data.clean.flow.ProgressListener;
 import org.steelworks.data.clean.recipe.OperatorRecipeReader;
 import org.steelworks.data.clean.recipe.OperatorRegistry;
@@ -191,9 +192,10 @@ class PrepareRunActorTest {
     }
 
     private PrepareSpec spec(String out, int parallelism, long unitBytes) {
-        return PrepareSpec.of(List.of(inputSet()), temp.resolve(out), parallelism)
-                .withTrace(true)
-                .withUnitBytes(unitBytes);
+        return PrepareSpecs.withUnitBytes(
+                PrepareSpec.of(List.of(inputSet()), temp.resolve(out), parallelism)
+                        .withTraceSample(PrepareSpec.TRACE_ALL),
+                unitBytes);
     }
 
     private static PrepareReport run(PrepareSpec spec) throws Exception {
@@ -322,15 +324,16 @@ class PrepareRunActorTest {
         Path other = Files.writeString(temp.resolve("other.jsonl"), "{\"text\": \"text 4\"}\n");
         OperatorRecipe exactDedupRecipe =
                 new OperatorRecipe("exact", List.of(new BannedWordFilter(), new ExactDeduplicator(false, false)));
-        return PrepareSpec.of(
-                        List.of(
-                                new InputSet("one", List.of(one), RawFormat.AUTO, exactDedupRecipe, "1"),
-                                new InputSet("two", List.of(two), RawFormat.AUTO, exactDedupRecipe, "1"),
-                                new InputSet("other", List.of(other), RawFormat.AUTO, RECIPE, "1")),
-                        temp.resolve(out),
-                        parallelism)
-                .withTrace(true)
-                .withUnitBytes(unitBytes);
+        return PrepareSpecs.withUnitBytes(
+                PrepareSpec.of(
+                                List.of(
+                                        new InputSet("one", List.of(one), RawFormat.AUTO, exactDedupRecipe, "1"),
+                                        new InputSet("two", List.of(two), RawFormat.AUTO, exactDedupRecipe, "1"),
+                                        new InputSet("other", List.of(other), RawFormat.AUTO, RECIPE, "1")),
+                                temp.resolve(out),
+                                parallelism)
+                        .withTraceSample(PrepareSpec.TRACE_ALL),
+                unitBytes);
     }
 
     @Test
@@ -378,7 +381,7 @@ class PrepareRunActorTest {
 
         PrepareReport baseline = run(PrepareSpec.of(List.of(inputSet), temp.resolve("whole"), 1));
         PrepareReport splitReport =
-                run(PrepareSpec.of(List.of(inputSet), temp.resolve("cut"), 2).withUnitBytes(20));
+                run(PrepareSpecs.withUnitBytes(PrepareSpec.of(List.of(inputSet), temp.resolve("cut"), 2), 20));
 
         DuplicatePair pair = baseline.sets().get(0).duplicates().get(0).get(0);
         assertThat(pair.kept().index()).isEqualTo(1);
@@ -394,9 +397,9 @@ class PrepareRunActorTest {
         OperatorRecipe exactDedupRecipe = new OperatorRecipe("exact", List.of(new ExactDeduplicator(false, false)));
         InputSet inputSet = new InputSet("long", List.of(input), RawFormat.JSONL, exactDedupRecipe, "1");
 
-        PrepareReport report = run(PrepareSpec.of(List.of(inputSet), temp.resolve("out"), 1)
-                .withTrace(true)
-                .withUnitBytes(1 << 20));
+        PrepareReport report = run(PrepareSpecs.withUnitBytes(
+                PrepareSpec.of(List.of(inputSet), temp.resolve("out"), 1).withTraceSample(PrepareSpec.TRACE_ALL),
+                1 << 20));
 
         assertThat(report.total().kept()).isEqualTo(1);
         assertThat(report.sets().get(0).duplicates().get(0).get(0).dropped().index())
@@ -464,7 +467,7 @@ class PrepareRunActorTest {
 
     private PrepareSpec singleFileSpec(String out) {
         InputSet inputSet = new InputSet("texts", List.of(raw.resolve("a.jsonl")), RawFormat.JSONL, RECIPE, "1");
-        return PrepareSpec.of(List.of(inputSet), temp.resolve(out), 1).withUnitBytes(2000);
+        return PrepareSpecs.withUnitBytes(PrepareSpec.of(List.of(inputSet), temp.resolve(out), 1), 2000);
     }
 
     private static List<String> notices(PrepareSpec spec) throws Exception {
@@ -500,7 +503,7 @@ class PrepareRunActorTest {
         }
 
         assertThat(notices(singleFileSpec("same"))).isEmpty();
-        assertThat(notices(singleFileSpec("changed").withTrace(true)))
+        assertThat(notices(singleFileSpec("changed").withTraceSample(PrepareSpec.TRACE_ALL)))
                 .singleElement()
                 .asString()
                 .contains("starts again, because its inputs, recipe or options changed");
@@ -528,7 +531,7 @@ class PrepareRunActorTest {
                 recipe.recipe(),
                 recipe.digest(),
                 recipe.earlierDigests());
-        return PrepareSpec.of(List.of(set), temp.resolve(out), 1).withUnitBytes(200);
+        return PrepareSpecs.withUnitBytes(PrepareSpec.of(List.of(set), temp.resolve(out), 1), 200);
     }
 
     @ParameterizedTest
@@ -566,7 +569,7 @@ class PrepareRunActorTest {
         run(spec("out", 2, 2000));
         Files.writeString(raw.resolve("a.jsonl"), "{\"text\": \"new!\"}\n");
 
-        run(spec("out", 2, 2000).withTrace(false));
+        run(spec("out", 2, 2000).withTraceSample(0));
 
         assertThat(outputFiles("out"))
                 .containsOnlyKeys("texts.jsonl", "quarantine.jsonl", "report.html")
@@ -646,9 +649,8 @@ class PrepareRunActorTest {
                         "process:\n  - language_id_score_filter: {lang: [en, ru, fi], min_score: 0.5,"
                                 + " fasttext_model: own.bin}");
         InputSet inputSet = new InputSet("texts", List.of(input), RawFormat.AUTO, recipe.recipe(), recipe.digest());
-        return PrepareSpec.of(List.of(inputSet), temp.resolve(out), 2)
-                .withTrace(true)
-                .withUnitBytes(1000);
+        return PrepareSpecs.withUnitBytes(
+                PrepareSpec.of(List.of(inputSet), temp.resolve(out), 2).withTraceSample(PrepareSpec.TRACE_ALL), 1000);
     }
 
     @Test

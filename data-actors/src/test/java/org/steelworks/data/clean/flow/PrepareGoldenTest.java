@@ -55,9 +55,8 @@ final class PrepareGoldenTest {
                         .read(yaml.toString(), Files.readString(yaml))
                         .recipe(),
                 recipe);
-        PrepareSpec spec = PrepareSpec.of(List.of(set), folder, parallelism)
-                .withTrace(true)
-                .withUnitBytes(100_000);
+        PrepareSpec spec = PrepareSpecs.withUnitBytes(
+                PrepareSpec.of(List.of(set), folder, parallelism).withTraceSample(PrepareSpec.TRACE_ALL), 100_000);
 
         PrepareReport report = PrepareRun.start(spec, KIT.system(), ProgressListener.NONE)
                 .report()

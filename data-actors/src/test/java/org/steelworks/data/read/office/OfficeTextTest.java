@@ -60,8 +60,8 @@ class OfficeTextTest {
 
     @Test
     void shouldReadEpubChaptersInSpineOrderAndDecodeEntities() throws IOException {
-        OfficeText text =
-                OfficeText.extract(writeEpub("t/a a.xhtml", "<p>5 m<sup>2</sup><span epub:type='pagebreak'>7</span>"));
+        OfficeText text = OfficeText.extract(
+                writeEpub("t/a a.xhtml", "<p>5 m<sup>2</sup><span epub:type='pagebreak'>7</span>"), () -> {});
 
         assertThat(text.text()).isEqualTo("Zoë paid £5…\n\nA tip\n\n5 m^2");
         assertThat(text.warnings()).isEmpty();
@@ -72,16 +72,17 @@ class OfficeTextTest {
         String chapter =
                 "<style>/*<![CDATA[*/ p {top: 0}</style><!-- <![CDATA[ --><p>If <![CDATA[a<b> &lt; $1]]>, stop.";
 
-        assertThat(OfficeText.extract(writeEpub("t/a a.xhtml", chapter)).text())
+        assertThat(OfficeText.extract(writeEpub("t/a a.xhtml", chapter), () -> {})
+                        .text())
                 .endsWith("A tip\n\nIf a<b> &lt; $1, stop.");
     }
 
     @Test
     void shouldReportAMissingChapterAndRefuseEncryptedOnes() throws IOException {
-        assertThat(OfficeText.extract(writeEpub("other", "")).warnings())
+        assertThat(OfficeText.extract(writeEpub("other", ""), () -> {}).warnings())
                 .containsExactly("its part t/a a.xhtml is missing; download or export the file again");
         Path encrypted = writeEpub("META-INF/encryption.xml", "<e><c:CipherReference URI='b/b.xhtml'/></e>");
-        assertThatThrownBy(() -> OfficeText.extract(encrypted)).hasMessageContaining("DRM");
+        assertThatThrownBy(() -> OfficeText.extract(encrypted, () -> {})).hasMessageContaining("DRM");
     }
 
     private static Path withDeclaredSize(int size, Path zip) throws IOException {
@@ -93,11 +94,13 @@ class OfficeTextTest {
 
     @Test
     void shouldRefusePartsThatExpandBeyondTheLimitOrTheirDeclaredSize() {
-        assertThatThrownBy(() -> OfficeText.extract(withDeclaredSize(1 << 30, writeEpub("t/a a.xhtml", "a"))))
+        assertThatThrownBy(() -> OfficeText.extract(withDeclaredSize(1 << 30, writeEpub("t/a a.xhtml", "a")), () -> {}))
                 .hasMessage("its text expands to more than the limit of 256 MiB; split the document");
-        assertThatThrownBy(() -> OfficeText.extract(withDeclaredSize(1 << 30, zip("word/document.xml", "<a/>"))))
+        assertThatThrownBy(
+                        () -> OfficeText.extract(withDeclaredSize(1 << 30, zip("word/document.xml", "<a/>")), () -> {}))
                 .hasMessageContaining("word/document.xml expands to more than the limit of 256 MiB");
-        assertThatThrownBy(() -> OfficeText.extract(withDeclaredSize(10, zip("word/document.xml", " ".repeat(1000)))))
+        assertThatThrownBy(() ->
+                        OfficeText.extract(withDeclaredSize(10, zip("word/document.xml", " ".repeat(1000))), () -> {}))
                 .hasMessageContaining("expands beyond its declared size");
     }
 
@@ -136,7 +139,7 @@ class OfficeTextTest {
                 "word/comments.xml",
                 wordXml("<comment w:id='1'><p>[Really?]</p></comment>"));
 
-        assertThat(OfficeText.extract(file).text())
+        assertThat(OfficeText.extract(file, () -> {}).text())
                 .isEqualTo("Bronze is hard.\n\nA box\n\nb) 10^3\n\nTin\t12\n\nAn alloy.\n\nWhen cold.");
     }
 
@@ -151,7 +154,7 @@ class OfficeTextTest {
                         <p><nary><naryPr><chr w:val='∑'/></naryPr><sub>[i]</sub><e>[ a]</e></nary>[ = ]
                         <nary><naryPr/><e>[f]</e></nary></p>"""));
 
-        assertThat(OfficeText.extract(file).text()).isEqualTo("Hot 🔥\n\n∑_i a = ∫f");
+        assertThat(OfficeText.extract(file, () -> {}).text()).isEqualTo("Hot 🔥\n\n∑_i a = ∫f");
     }
 
     @Test
@@ -165,8 +168,8 @@ class OfficeTextTest {
                 "{\\rtf1\\ansi{\\header Draft}\\pard Bronze{\\footnote\\pard An {\\i alloy}.} is {\\deleted soft}hard"
                         + "{\\*\\annotation Really?}.\\par}");
 
-        assertThat(OfficeText.extract(odtFile).text()).isEqualTo("Bronze is hard.\n\nAn alloy.");
-        assertThat(OfficeText.extract(rtfFile).text()).isEqualTo("Bronze is hard.\n\nAn alloy.");
+        assertThat(OfficeText.extract(odtFile, () -> {}).text()).isEqualTo("Bronze is hard.\n\nAn alloy.");
+        assertThat(OfficeText.extract(rtfFile, () -> {}).text()).isEqualTo("Bronze is hard.\n\nAn alloy.");
     }
 
     /** Tika reads the embedded document with the schemas in poi-ooxml-full. */
@@ -186,16 +189,17 @@ class OfficeTextTest {
                 "{\\rtf1\\ansi\\pard Bronze is hard.\\par{\\object\\objemb{\\*\\objdata "
                         + HexFormat.of().formatHex(object.array()) + "}}}");
 
-        assertThat(OfficeText.extract(rtf).text()).contains("Bronze is hard.", "Tin is soft.");
+        assertThat(OfficeText.extract(rtf, () -> {}).text()).contains("Bronze is hard.", "Tin is soft.");
     }
 
     @Test
     void shouldReportTheActualFileType() throws IOException {
         Path page = Files.writeString(folder.resolve("a.pdf"), "<html>Please log in");
 
-        assertThatThrownBy(() -> OfficeText.extract(page)).hasMessageContaining("it is a web page");
-        assertThatThrownBy(() -> OfficeText.extract(zip("a.txt", "a"))).hasMessageContaining("it is a zip archive");
-        assertThatThrownBy(() -> OfficeText.extract(zip("word/document.xml", "<a><b></a>")))
+        assertThatThrownBy(() -> OfficeText.extract(page, () -> {})).hasMessageContaining("it is a web page");
+        assertThatThrownBy(() -> OfficeText.extract(zip("a.txt", "a"), () -> {}))
+                .hasMessageContaining("it is a zip archive");
+        assertThatThrownBy(() -> OfficeText.extract(zip("word/document.xml", "<a><b></a>"), () -> {}))
                 .hasMessageStartingWith("its part word/document.xml is not valid XML");
     }
 }

@@ -114,7 +114,7 @@ class PdfTextTest {
             document.save(file.toFile());
         }
 
-        assertThat(OfficeText.extract(file).text()).isEqualTo("Order for a bell\n\nMetal: Bronze\nBy\nMay");
+        assertThat(OfficeText.extract(file, () -> {}).text()).isEqualTo("Order for a bell\n\nMetal: Bronze\nBy\nMay");
     }
 
     @Test

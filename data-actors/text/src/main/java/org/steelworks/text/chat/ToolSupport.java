@@ -81,16 +81,6 @@ public final class ToolSupport {
         return rendersTools;
     }
 
-    /** Whether it renders calls. */
-    public boolean rendersCalls() {
-        return rendersCalls;
-    }
-
-    /** Whether it renders messages with the role {@code tool}. */
-    public boolean rendersResults() {
-        return rendersResults;
-    }
-
     /** All formats in which the model may write calls, starting with that of the conversation's earlier calls. */
     public List<CallFormat> formats() {
         return List.copyOf(formats);

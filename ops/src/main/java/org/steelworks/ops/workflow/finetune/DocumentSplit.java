@@ -28,7 +28,6 @@ import org.steelworks.data.pack.PackRules;
 import org.steelworks.data.pack.PackRun;
 import org.steelworks.data.pack.PackSpec;
 import org.steelworks.data.read.format.FieldRule;
-import org.steelworks.data.read.input.CorpusOptions;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.ops.workflow.quickstart.HeldOutText;
 import org.steelworks.text.chat.ChatMessage;
@@ -56,11 +55,6 @@ record DocumentSplit(Path folder, long droppedCount) {
     private static final int PASSAGE_CHARS = 1_000;
 
     record Shards(ShardIndex train, ShardIndex heldOut) {}
-
-    /** Reads the documents with the default options. */
-    static DocumentSplit write(DataLayout layout, List<Path> validation, Path folder) throws IOException {
-        return write(new DocumentReader(CorpusOptions.DEFAULT, note -> {}), layout, validation, folder);
-    }
 
     /** @param validation the user's held-out documents, or empty to hold out passages of the training text */
     static DocumentSplit write(DocumentReader reader, DataLayout layout, List<Path> validation, Path folder)

@@ -101,7 +101,7 @@ class RevokedNodeTest {
         Node control = start(settings).join();
         PeerCertificates peers = PeerCertificates.of(control.system());
         try (RegistryService registry = RegistryService.start(
-                controlBundle, dir.resolve("node-1"), settings.jobs().database())) {
+                controlBundle, dir.resolve("node-1"), settings.jobs().database(), null)) {
             registry.serve("", control::system);
             Invitation invitation = Invitation.read(Path.of(runCertCommand("invite", "--uses", 2)))
                     .orElseThrow();
@@ -144,7 +144,7 @@ class RevokedNodeTest {
         NodeSettings settings = settings(controlBundle, "");
         Node control = start(settings).join();
         try (RegistryService registry = RegistryService.start(
-                controlBundle, dir.resolve("node-1"), settings.jobs().database())) {
+                controlBundle, dir.resolve("node-1"), settings.jobs().database(), null)) {
             registry.serve("", control::system);
             Path file = dir.resolve("workers.invite");
             runCertCommand("invite", "--uses", 8, "--expires", "12h", "--roles", "data", "--out", file);

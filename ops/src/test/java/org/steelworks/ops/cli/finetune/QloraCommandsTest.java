@@ -22,6 +22,8 @@ import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.Nf4;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelDevice;
@@ -109,9 +111,11 @@ class QloraCommandsTest {
     void shouldReadAnyRangeOfAQuantizedMatrix() throws IOException {
         try (ModelImport files = ModelImport.open(base)) {
             String name = "model.layers.0.mlp.up_proj.weight";
-            ByteBuffer expected = files.tensor(name).bytes();
-            Nf4.round(expected.asFloatBuffer());
             Parameter matrix = files.table().find(name);
+            ByteBuffer expected = AlignedBuffers.allocate(DType.F32, matrix.length());
+            files.read(matrix, 0, expected);
+            expected.flip();
+            Nf4.round(expected.asFloatBuffer());
             Random random = new Random(1);
 
             for (int i = 0; i < 100; i++) {

@@ -11,13 +11,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.finetune.example.ExampleSplit;
+import org.steelworks.data.read.input.CorpusOptions;
 
 class DocumentSplitTest {
     @Test
     void shouldTakeThreePromptsFromASingleBook(@TempDir Path dir) throws IOException {
         Path book = SampleData.DOCUMENT.writeTraining(dir, 2000);
 
-        DocumentSplit.write(DataLayout.of(List.of(book), Map.of(), false), List.of(), dir);
+        DocumentSplit.write(
+                new DocumentReader(CorpusOptions.DEFAULT, note -> {}),
+                DataLayout.of(List.of(book), Map.of(), false),
+                List.of(),
+                dir);
 
         assertThat(dir.resolve(ExampleSplit.TRAIN))
                 .content()
@@ -37,8 +42,11 @@ class DocumentSplitTest {
         Path story = Files.writeString(dir.resolve("story.txt"), "The miller sold flour. ".repeat(200));
         Path own = Files.writeString(dir.resolve("own.txt"), "The baker sold bread.");
 
-        DocumentSplit split =
-                DocumentSplit.write(DataLayout.of(List.of(story, own), Map.of(), false), List.of(own), dir);
+        DocumentSplit split = DocumentSplit.write(
+                new DocumentReader(CorpusOptions.DEFAULT, note -> {}),
+                DataLayout.of(List.of(story, own), Map.of(), false),
+                List.of(own),
+                dir);
 
         assertThat(split.droppedCount()).isOne();
         assertThat(dir.resolve(ExampleSplit.TRAIN)).content().contains("miller").doesNotContain("baker");

@@ -57,12 +57,11 @@ public record Invitation(int format, List<String> control, byte[] authority, Str
         }
     }
 
-    /** Creates an invitation signed by the CA stored in {@code folder}. */
-    public static Invitation issue(Path folder, int uses, Duration lifetime, List<String> roles) throws IOException {
-        return issue(folder, uses, lifetime, roles, Duration.ZERO);
-    }
-
-    /** @param dismissAfter the absence after which a machine is dismissed, or zero if the machines stay */
+    /**
+     * Creates an invitation signed by the CA stored in {@code folder}.
+     *
+     * @param dismissAfter the absence after which a machine is dismissed, or zero if the machines stay
+     */
     public static Invitation issue(Path folder, int uses, Duration lifetime, List<String> roles, Duration dismissAfter)
             throws IOException {
         CertificateAuthority authority = CertificateAuthority.open(folder);

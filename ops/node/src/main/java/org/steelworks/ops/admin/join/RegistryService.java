@@ -71,13 +71,9 @@ public final class RegistryService implements AutoCloseable {
      *
      * @param folder the folder into which the join file was unpacked
      * @param database the job database, used on control nodes only
+     * @param invitation the invitation with which the machine enrols again if it is dismissed, or null
      * @throws IOException if this machine is revoked
      */
-    public static RegistryService start(JoinBundle bundle, Path folder, Database database) throws IOException {
-        return start(bundle, folder, database, null);
-    }
-
-    /** @param invitation the invitation with which the machine enrols again if it is dismissed, or null */
     public static RegistryService start(JoinBundle bundle, Path folder, Database database, Invitation invitation)
             throws IOException {
         RegistryService service = new RegistryService(bundle, folder, database, invitation);

@@ -82,7 +82,7 @@ abstract class RegistryFixture {
     }
 
     Invitation invite(int uses) throws IOException {
-        return Invitation.issue(certificates, uses, Duration.ofHours(1), GPU);
+        return Invitation.issue(certificates, uses, Duration.ofHours(1), GPU, Duration.ZERO);
     }
 
     JoinBundle enrol(Invitation invitation, String name, String folder, String host) throws IOException {

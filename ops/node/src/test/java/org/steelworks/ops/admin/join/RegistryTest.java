@@ -106,9 +106,9 @@ class RegistryTest extends RegistryFixture {
     @Test
     void shouldRefuseWithTheCauseAndLeaveNoFiles() throws Exception {
         Invitation invitation = invite(9);
-        Invitation expired = Invitation.issue(certificates, 1, Duration.ofSeconds(-5), GPU);
+        Invitation expired = Invitation.issue(certificates, 1, Duration.ofSeconds(-5), GPU, Duration.ZERO);
         createCluster(dir.resolve("other"), control.port());
-        Invitation untrusted = Invitation.issue(dir.resolve("other"), 1, Duration.ofHours(1), GPU);
+        Invitation untrusted = Invitation.issue(dir.resolve("other"), 1, Duration.ofHours(1), GPU, Duration.ZERO);
         enrol(invitation, "a");
         RegistryService.revocationReason(JoinBundle.issue(
                 CertificateAuthority.open(certificates), "later", HOST, 0, 0, GPU, control.control(), null));
@@ -138,7 +138,7 @@ class RegistryTest extends RegistryFixture {
                 invitation.authority(),
                 invitation.invitation().replace("gpu", "control"),
                 invitation.signature());
-        Invitation expired = Invitation.issue(certificates, 1, Duration.ofSeconds(-5), GPU);
+        Invitation expired = Invitation.issue(certificates, 1, Duration.ofSeconds(-5), GPU, Duration.ZERO);
         InetAddress remoteAddress = InetAddress.getByName("192.0.2.7");
 
         Map.of(
@@ -184,7 +184,7 @@ class RegistryTest extends RegistryFixture {
 
         Path folder = dir.resolve("b");
         remaining.unpack(folder, 0, false);
-        RegistryService.start(remaining, folder, null).close();
+        RegistryService.start(remaining, folder, null, null).close();
         remaining.unpack(folder, 0, false);
         assertThat(folder.resolve("data.key"))
                 .as("the rotated key survives a restart with the old join file")

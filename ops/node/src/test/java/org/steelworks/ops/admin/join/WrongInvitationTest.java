@@ -39,7 +39,7 @@ class WrongInvitationTest implements Fuzzed {
         JoinBundle controlBundle =
                 JoinBundle.issue(authority, "node-1", "127.0.0.1", 7701, 0, List.of("control"), control, null);
         Files.write(certificates.resolve(CertificateAuthority.CONTROL_FILE), control);
-        Invitation invitation = Invitation.issue(certificates, 1, Duration.ofHours(1), List.of("gpu"));
+        Invitation invitation = Invitation.issue(certificates, 1, Duration.ofHours(1), List.of("gpu"), Duration.ZERO);
         Path file = folder.resolve("workers.invite");
         invitation.write(file);
         Registrar registrar = new Registrar(

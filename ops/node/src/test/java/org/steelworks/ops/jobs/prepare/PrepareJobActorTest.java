@@ -123,7 +123,7 @@ class PrepareJobActorTest {
         first.tell(new RunCommand.Stop());
         await(RunUpdate.Stopped.class);
         kit.stop(first, TIMEOUT);
-        kit.spawn(UnitHost.create(1), DispatcherSelector.blocking());
+        kit.spawn(UnitHost.create(1, null), DispatcherSelector.blocking());
 
         launch(true, 2);
         await(RunUpdate.Finished.class);
@@ -143,7 +143,7 @@ class PrepareJobActorTest {
 
     @Test
     void shouldWarnIfMuchTextIsDroppedAndHonorSkipOperators() throws IOException {
-        kit.spawn(UnitHost.create(1), DispatcherSelector.blocking());
+        kit.spawn(UnitHost.create(1, null), DispatcherSelector.blocking());
         ActorRef<RunCommand> first = launch(false, 1);
         await(RunUpdate.Finished.class);
         kit.stop(first, TIMEOUT);
@@ -190,7 +190,7 @@ class PrepareJobActorTest {
     @CsvSource({"'', 2", "'document: file', 1", "'document: line', 3"})
     void shouldSplitDocumentsAsTheRecipeSpecifies(String document, int documents) throws IOException {
         Files.writeString(temp.resolve("poem.txt"), "the first line\n\nthe second line\nthe third line\n");
-        kit.spawn(UnitHost.create(1), DispatcherSelector.blocking());
+        kit.spawn(UnitHost.create(1, null), DispatcherSelector.blocking());
 
         launch("{in: [poem.txt], recipe: short.yaml, " + document + "}", false, 1);
         await(RunUpdate.Finished.class);
