@@ -58,6 +58,9 @@ import org.steelworks.core.witness.JournalSite;
 class JobsInRecoveryActorTest {
     private static final int SEQUENCE_COUNT = Integer.getInteger("steel.orders", 3);
     private static final int ACTIONS_PER_SEQUENCE = 25;
+    /** A third restart before a job's first step would fail the job, because the job may be causing the crashes. */
+    private static final int MAX_SCHEDULER_RESTARTS = 2;
+
     private static final int LAST_STEP = 60;
     private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final ModelSpec MODEL = TestModels.small().build();
@@ -216,6 +219,7 @@ class JobsInRecoveryActorTest {
         List<String> trace = new ArrayList<>(List.of("order " + sequence));
         Outcome expected = Outcome.COMPLETE;
         long step = 0;
+        int schedulerRestarts = 0;
         for (int action = 0; action < ACTIONS_PER_SEQUENCE; action++) {
             int choice = random.nextInt(20);
             setWritesFailing(job, false);
@@ -226,7 +230,8 @@ class JobsInRecoveryActorTest {
             } else if (choice < 6) {
                 setWritesFailing(job, true);
                 trace.add("coordinator crashes");
-            } else if (choice < 7) {
+            } else if (choice < 7 && schedulerRestarts < MAX_SCHEDULER_RESTARTS) {
+                schedulerRestarts++;
                 kit.stop(scheduler, DEADLINE);
                 startScheduler();
                 trace.add("scheduler starts again");
@@ -286,8 +291,9 @@ class JobsInRecoveryActorTest {
         });
         await(trace).atMost(DEADLINE).until(() -> {
             advance(LAST_STEP);
-            return state(otherJob) == JobState.SUCCEEDED;
+            return state(otherJob).ended();
         });
+        assertThat(state(otherJob)).as(trace).isEqualTo(JobState.SUCCEEDED);
         assertThat(state(job)).as(trace).isEqualTo(expectedState);
         InMemoryRunStorage.Disk jobDisk = disk(settings.dir().resolve(job.value()));
         InMemoryRunStorage.Disk otherDisk = disk(settings.dir().resolve(otherJob.value()));

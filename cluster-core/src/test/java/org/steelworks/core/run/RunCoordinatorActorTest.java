@@ -380,6 +380,37 @@ class RunCoordinatorActorTest {
     }
 
     @Test
+    void shouldFinishAnAuditWhoseResultTheLastCoordinatorMissed() {
+        launch(3, 1);
+        for (int count = 0; count < 3; count++) {
+            worker(FINGERPRINT).losesAuditResults = true;
+        }
+        AtomicLong step = new AtomicLong();
+        await().atMost(DEADLINE).pollInterval(Duration.ofMillis(500)).until(() -> {
+            advance(Math.min(step.incrementAndGet(), LAST_STEP - 3));
+            return status().members().size() == 3;
+        });
+        advance(LAST_STEP - 2);
+        awaitRecorded(LAST_STEP - 3);
+        // A worker is audited before it leaves.
+        coordinator.tell(new RunCoordinator.SchedulerCommand(new RunCommand.Scale(2)));
+        await().atMost(DEADLINE)
+                .until(() -> withDiskLock(() -> disk.generations
+                                .get(disk.generations.size() - 1)
+                                .audit()
+                                .mode()
+                                .pausesTraining())
+                        && status().phase() == CoordinatorMachine.Phase.RUNNING);
+
+        kit.stop(coordinator, DEADLINE);
+        workers.forEach(worker -> worker.losesAuditResults = false);
+        launch(3, 2);
+
+        advance(LAST_STEP);
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST_STEP));
+    }
+
+    @Test
     void shouldContinueWithANewFeedAfterTheCoordinatorNodeIsLost() {
         launch(2, 1);
         worker(FINGERPRINT);

@@ -80,6 +80,9 @@ final class ScriptedWorker {
     /** While true, the slot keeps plans from its process, as it does while it copies their files. */
     volatile boolean copyingFiles;
 
+    /** While true, the results of audits do not reach the coordinator. */
+    volatile boolean losesAuditResults;
+
     final AtomicInteger plans = new AtomicInteger();
     final AtomicInteger planReminders = new AtomicInteger();
     private WorkerProtocol.Enter keptPlan;
@@ -159,8 +162,20 @@ final class ScriptedWorker {
         if (coordinator != null) {
             Progress progress = new Progress(Activity.COMPUTING, ++heartbeatCount, heartbeatCount, 0);
             notice(new StepNotice.Heartbeat(plan == null ? 0 : plan.generation().number(), progress, -1, List.of()));
+            reportPausingAudit();
         }
         return Behaviors.same();
+    }
+
+    /** Like a real worker, this one repeats the result while it waits, because a restarted coordinator has missed it. */
+    private void reportPausingAudit() {
+        if (plan != null && plan.audit().mode().pausesTraining() && !losesAuditResults) {
+            notice(new StepNotice.Audited(
+                    plan.generation().number(),
+                    decided + 1,
+                    new AuditResult(List.of(), List.of(), 0, List.of()),
+                    plan.lastStep()));
+        }
     }
 
     private Behavior<Object> handlers() {
@@ -343,13 +358,7 @@ final class ScriptedWorker {
             }
         }
         notice(new StepNotice.Ready(plan.generation().number()));
-        if (plan.audit().mode().pausesTraining()) {
-            notice(new StepNotice.Audited(
-                    plan.generation().number(),
-                    decided + 1,
-                    new AuditResult(List.of(), List.of(), 0, List.of()),
-                    plan.lastStep()));
-        }
+        reportPausingAudit();
         if (requestedStep > decided || plan.lastStep() == decided) {
             runStepsThrough(Math.max(requestedStep, decided));
         }
