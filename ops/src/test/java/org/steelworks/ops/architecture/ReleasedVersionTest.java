@@ -42,7 +42,7 @@ class ReleasedVersionTest {
             "data.shard.format.ShardHeader#VERSION",
             "ops.admin.join.Invitation#FORMAT",
             "ops.admin.join.JoinBundle#FORMAT",
-            "ops.run.files.DataRecordText#VERSION",
+            "ops.run.folder.DataRecordText#VERSION",
             "ops.run.files.ShardChecks#VERSION",
             "ops.transfer.mirror.MirrorIndex#FORMAT");
 

@@ -25,7 +25,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.OptimizerName;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
-import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.run.start.RunTokenizer;
 import org.steelworks.ops.testkit.TinyModel;
 
 /** Writes LoRA run folders and adapters with random weights for {@link TinyModel}. */

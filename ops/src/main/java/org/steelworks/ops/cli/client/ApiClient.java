@@ -33,7 +33,7 @@ import org.steelworks.ops.remote.http.HttpConnections;
 import org.steelworks.ops.remote.http.ProxyChoice;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.curves.StepMetricsJson;
-import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.identity.UploadId;
 
 /**
  * A blocking client for the cluster's HTTP API. It waits at most a minute without progress for each control node.

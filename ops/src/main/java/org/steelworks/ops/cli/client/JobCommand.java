@@ -3,7 +3,7 @@ package org.steelworks.ops.cli.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.util.concurrent.Callable;
-import org.steelworks.ops.run.files.TrustJson;
+import org.steelworks.ops.run.trust.TrustJson;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;

@@ -16,8 +16,8 @@ import org.apache.commons.csv.CSVFormat;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.curves.StepMetricsJson;
-import org.steelworks.ops.run.files.TrustJson;
 import org.steelworks.ops.run.history.RecipeColumns;
+import org.steelworks.ops.run.trust.TrustJson;
 
 /** Jobs as a table of their fields, their results, and the recipe keys that differ among them. */
 final class JobSheet {

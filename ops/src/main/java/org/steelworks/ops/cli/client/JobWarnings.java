@@ -10,7 +10,7 @@ import java.util.Set;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.run.files.TrustJson;
+import org.steelworks.ops.run.trust.TrustJson;
 import org.steelworks.ops.run.trust.TrustText;
 
 /** Warns about the doubtful ones among the API's jobs, and repeats the warnings of their runs. */

@@ -16,7 +16,7 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.node.http.ErrorCode;
 import org.steelworks.ops.platform.machine.ByteSize;
 import org.steelworks.ops.run.data.ShardCheck;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.transfer.upload.LocalFiles;
 import org.steelworks.ops.transfer.upload.UploadManifest;
 import org.steelworks.ops.transfer.upload.UploadRefused;

@@ -2,7 +2,7 @@ package org.steelworks.ops.cli.console;
 
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.steelworks.ops.run.files.Eta;
+import org.steelworks.ops.run.plan.Eta;
 import org.steelworks.ops.workflow.text.FittedLine;
 
 /** Shows a task's progress and remaining time on a {@link StatusLine}. Thread-safe. */

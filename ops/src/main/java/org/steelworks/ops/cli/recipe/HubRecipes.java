@@ -19,8 +19,8 @@ import org.steelworks.ops.cli.console.DownloadProgress;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.remote.hub.Hub;
 import org.steelworks.ops.remote.hub.HubSettings;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.RunRecipes;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Reads recipes that may name Hugging Face Hub models, and downloads those models. */

@@ -17,11 +17,11 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.run.data.ShardCheck;
 import org.steelworks.ops.run.export.UntrainedTokens;
-import org.steelworks.ops.run.files.SettingsRule;
-import org.steelworks.ops.run.files.SettingsRule.Cpus;
-import org.steelworks.ops.run.files.SettingsRule.Warning;
 import org.steelworks.ops.run.finetune.ExampleCount;
 import org.steelworks.ops.run.finetune.UntrainedEos;
+import org.steelworks.ops.run.recipe.SettingsRule;
+import org.steelworks.ops.run.recipe.SettingsRule.Cpus;
+import org.steelworks.ops.run.recipe.SettingsRule.Warning;
 import org.steelworks.ops.run.tokens.RunTokens;
 
 /**

@@ -15,11 +15,11 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.run.curves.MetricsHistory;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.files.RunEnd;
-import org.steelworks.ops.run.files.TrustJson;
 import org.steelworks.ops.run.history.Ranking;
 import org.steelworks.ops.run.history.RecipeColumns;
 import org.steelworks.ops.run.history.RunComparison;
 import org.steelworks.ops.run.trust.ModelTrust;
+import org.steelworks.ops.run.trust.TrustJson;
 import org.steelworks.ops.run.trust.TrustText;
 
 /** The runs of {@code steel compare}. Jobs of a cluster come without their ledgers. */

@@ -13,8 +13,8 @@ import org.steelworks.ops.cli.console.StatusLine;
 import org.steelworks.ops.node.wiring.JobFollower;
 import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.curves.StepMetricsJson;
-import org.steelworks.ops.run.files.Eta;
 import org.steelworks.ops.run.files.ReasonJson;
+import org.steelworks.ops.run.plan.Eta;
 import org.steelworks.ops.workflow.text.FittedLine;
 
 /**

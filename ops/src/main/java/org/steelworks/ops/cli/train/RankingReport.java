@@ -9,8 +9,8 @@ import java.util.stream.Stream;
 import org.steelworks.core.json.Mappers;
 import org.steelworks.ops.cli.client.ClusterTable;
 import org.steelworks.ops.run.curves.LineChart;
-import org.steelworks.ops.run.files.TrustJson;
 import org.steelworks.ops.run.history.Ranking;
+import org.steelworks.ops.run.trust.TrustJson;
 
 /** Presents a ranking of named runs. */
 record RankingReport(Ranking ranking, List<String> names, List<ComparedRuns.Standing> standings) {

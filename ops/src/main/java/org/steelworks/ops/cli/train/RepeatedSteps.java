@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.store.DirectoryStore;
-import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.recipe.FolderRecipe;
 
 /**
  * The steps after the newest checkpoint, which a run recomputes when it resumes.

@@ -14,7 +14,7 @@ import org.steelworks.checkpoint.catalog.CheckpointPublisher;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.spec.RunSpec;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.workflow.train.RunRecord;
 
 /**

@@ -35,9 +35,9 @@ import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.gpu.plan.OverheadPlan;
 import org.steelworks.ops.run.export.ModelExporter;
 import org.steelworks.ops.run.export.UntrainedTokens;
-import org.steelworks.ops.run.files.StartingModel;
 import org.steelworks.ops.run.finetune.ReferenceAnswerCheck;
 import org.steelworks.ops.run.finetune.UntrainedEos;
+import org.steelworks.ops.run.recipe.StartingModel;
 import org.steelworks.ops.workflow.train.LocalDevices;
 
 /**

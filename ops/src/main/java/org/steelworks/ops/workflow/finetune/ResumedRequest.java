@@ -12,11 +12,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.RunInputCopies;
-import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.identity.ContentDigests;
 import org.steelworks.ops.run.identity.InputRule.Finding;
 import org.steelworks.ops.run.identity.InputRule.Verdict;
 import org.steelworks.ops.run.identity.InputRule.Version;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 /**
  * A request that resumes an output folder. It may name the inputs by other paths, and may change the settings that any

@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.steelworks.core.model.IdleAdvice;
 import org.steelworks.ops.platform.machine.LinkRate;
-import org.steelworks.ops.run.files.Eta;
+import org.steelworks.ops.run.plan.Eta;
 import org.steelworks.ops.run.plan.NetworkShareRule;
 
 /** Prints a {@link PlanReport} as a table. */

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.node.wiring.JobFollower;
-import org.steelworks.ops.run.files.Eta;
+import org.steelworks.ops.run.plan.Eta;
 import org.steelworks.ops.workflow.text.FittedLine;
 
 /**

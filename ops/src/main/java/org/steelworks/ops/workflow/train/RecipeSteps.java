@@ -7,7 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /** Changes the step count in a generated recipe file and in the recipe that its run recorded. */
 public record RecipeSteps(Path recipe, Path run) {

@@ -15,7 +15,7 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.node.wiring.JobFollower;
 import org.steelworks.ops.node.wiring.LocalNode;
-import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.recipe.FolderRecipe;
 
 /**
  * Trains with a folder's recipe until the time budget is used. When the {@link TimeRule} returns a different step

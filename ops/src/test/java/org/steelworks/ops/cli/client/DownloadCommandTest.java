@@ -46,8 +46,8 @@ import org.steelworks.ops.cli.FaultyRelay.Fault;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.node.http.RunningServer;
 import org.steelworks.ops.run.files.AuditFile;
-import org.steelworks.ops.run.files.RunLicence;
-import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.run.start.RunLicence;
+import org.steelworks.ops.run.start.RunTokenizer;
 import org.steelworks.ops.testkit.TinyModel;
 
 /** Tests {@code steel download} against a server with fake runs. Each test writes the job's output files itself. */

@@ -21,9 +21,9 @@ import org.steelworks.data.finetune.example.RowsProgress;
 import org.steelworks.ops.cli.NodeProcesses;
 import org.steelworks.ops.jobs.eval.EvalMain;
 import org.steelworks.ops.platform.machine.CudaDevices;
-import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.ReferenceScorer;
 import org.steelworks.ops.run.finetune.TuningExamples;
+import org.steelworks.ops.run.recipe.RunRecipes;
 import org.steelworks.ops.testkit.TinyModel;
 
 /**

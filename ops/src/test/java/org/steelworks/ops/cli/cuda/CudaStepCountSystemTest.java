@@ -19,8 +19,8 @@ import org.steelworks.core.model.HostPlan;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.cli.SparseModel;
-import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.plan.WorkerNeeds;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 /** Runs {@code bench/gpu_step.py}, and compares its counts with what the model's shape implies. */
 @Tag("cuda")

@@ -15,9 +15,9 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.platform.child.ChildTasks;
-import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.SubmittedExamples;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.recipe.RunRecipes;
 import org.steelworks.ops.testkit.TinyModel;
 
 class DataShowCommandTest {

@@ -29,8 +29,8 @@ import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.TinyLora;
-import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.recipe.RunRecipes;
 import org.steelworks.ops.testkit.TinyModel;
 
 /**

@@ -36,7 +36,7 @@ import org.steelworks.ops.jobs.eval.EvalJob;
 import org.steelworks.ops.jobs.eval.EvalScores;
 import org.steelworks.ops.node.process.WorkerProcesses;
 import org.steelworks.ops.node.wiring.LocalNode;
-import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.recipe.RunRecipes;
 import org.steelworks.ops.testkit.TinyModel;
 
 /**

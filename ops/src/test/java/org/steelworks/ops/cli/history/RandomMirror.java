@@ -18,7 +18,7 @@ import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.ops.cli.S3Commands;
 import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.remote.s3.MemoryS3;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.transfer.mirror.MirrorInvariants;
 
 /**

@@ -27,8 +27,8 @@ import org.steelworks.ops.cli.TinyLora;
 import org.steelworks.ops.node.wiring.JobFollower;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.node.wiring.TrainJob;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.RunRecipes;
 import org.steelworks.ops.testkit.TinyModel;
 
 /**

@@ -29,7 +29,7 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.TinyLora;
 import org.steelworks.ops.cli.recipe.RecipeWarnings;
-import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.recipe.RunRecipes;
 import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.ops.testkit.TinyWrapper;
 import org.steelworks.text.tokens.Tokenizer;

@@ -20,9 +20,9 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.finetune.PromptConsistencyTest;
-import org.steelworks.ops.run.files.SettingsRule;
-import org.steelworks.ops.run.files.SettingsRule.Cpus;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.recipe.SettingsRule;
+import org.steelworks.ops.run.recipe.SettingsRule.Cpus;
 import org.steelworks.ops.testkit.TinyModel;
 
 class RecipeWarningsTest {

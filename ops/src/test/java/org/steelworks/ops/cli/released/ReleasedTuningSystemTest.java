@@ -28,8 +28,8 @@ import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.ReleasedFolders;
 import org.steelworks.ops.cli.finetune.PromptConsistencyTest;
 import org.steelworks.ops.node.wiring.LocalNode;
-import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 /**
  * Resumes fine-tuning runs that commit f527ee1 left unfinished. The results must be bit-identical to that commit's. On

@@ -16,7 +16,7 @@ import org.steelworks.ops.cli.S3Commands;
 import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.remote.s3.FaultyProxy;
 import org.steelworks.ops.remote.s3.S3Server;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.history.ForkRequest;
 import org.steelworks.ops.run.replay.RecordedRun;
 import org.steelworks.ops.testkit.TinyModel;

@@ -33,8 +33,8 @@ import org.steelworks.ops.remote.s3.S3Object;
 import org.steelworks.ops.remote.s3.S3Server;
 import org.steelworks.ops.remote.s3.S3Storage;
 import org.steelworks.ops.run.data.RunData;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.recipe.FolderRecipe;
+import org.steelworks.ops.run.recipe.RunRecipes;
 import org.steelworks.ops.testkit.TinyModel;
 
 /**

@@ -15,7 +15,7 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.ops.cli.TinyRun;
-import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 class TrackKeysTest {
     @TempDir

@@ -18,14 +18,14 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.jobs.pipeline.PipelineStages;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.InitialModelCopy;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunRecipes;
-import org.steelworks.ops.run.files.RunTokenizer;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.history.EarlierAttempt;
 import org.steelworks.ops.run.history.RunInputs;
+import org.steelworks.ops.run.recipe.FolderRecipe;
+import org.steelworks.ops.run.recipe.RunRecipes;
+import org.steelworks.ops.run.start.InitialModelCopy;
+import org.steelworks.ops.run.start.RunTokenizer;
 import org.steelworks.ops.testkit.TinyModel;
 
 /** Tests how a resume recognizes a run's inputs. The runs are prepared, and their ledgers written, without workers. */

@@ -17,7 +17,7 @@ import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.cli.TrainedRun;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.history.ForkRequest;
 import org.steelworks.ops.run.history.RunOrigin;
 import org.steelworks.ops.run.replay.RecordedRun;

@@ -18,10 +18,10 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.ops.cli.SparseModel;
 import org.steelworks.ops.cli.Steel;
-import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.Workload;
 import org.steelworks.ops.run.plan.GpuStepTimeEstimate;
 import org.steelworks.ops.run.plan.SharedMemoryFolder;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 /** Tests what {@code steel plan} says about GPUs that this machine does not have. */
 class GpuPlanTest {

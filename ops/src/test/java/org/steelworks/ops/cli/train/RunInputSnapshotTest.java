@@ -23,10 +23,10 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.cli.TinyLora;
 import org.steelworks.ops.run.data.RunData;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunRecipes;
-import org.steelworks.ops.run.files.RunTokenizer;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.RunRecipes;
+import org.steelworks.ops.run.start.RunTokenizer;
 import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.ops.transfer.upload.UploadStore;
 

@@ -11,7 +11,7 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.cli.recipe.MaxEpochsRule;
 import org.steelworks.ops.run.data.SourceEpochs;
-import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.recipe.RunRecipes;
 import org.steelworks.ops.testkit.TinyModel;
 
 /**

@@ -16,7 +16,7 @@ import org.steelworks.core.json.Mappers;
 import org.steelworks.eval.result.ResultFiles;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.run.files.AuditFile;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.scores.EvalTrust;
 import org.steelworks.ops.run.trust.ModelTrust;
 import org.steelworks.ops.testkit.TinyModel;

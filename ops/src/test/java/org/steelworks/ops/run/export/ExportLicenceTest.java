@@ -17,12 +17,12 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.TinyLora;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunLicence;
-import org.steelworks.ops.run.files.RunRecipes;
-import org.steelworks.ops.run.files.RunTokenizer;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.history.RunOrigin;
+import org.steelworks.ops.run.recipe.RunRecipes;
+import org.steelworks.ops.run.start.RunLicence;
+import org.steelworks.ops.run.start.RunTokenizer;
 import org.steelworks.ops.testkit.TinyModel;
 
 class ExportLicenceTest {

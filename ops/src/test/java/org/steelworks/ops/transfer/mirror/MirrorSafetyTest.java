@@ -32,8 +32,8 @@ import org.steelworks.ops.platform.child.TaskSettings;
 import org.steelworks.ops.remote.s3.FaultyProxy;
 import org.steelworks.ops.remote.s3.MemoryS3;
 import org.steelworks.ops.run.files.AuditFile;
-import org.steelworks.ops.run.files.FolderLock;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.FolderLock;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /** Tests that a mirror keeps what only it has, and gives it back. {@link MirrorHistoryTest} combines the faults. */
 class MirrorSafetyTest {

@@ -18,7 +18,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.ops.cli.finetune.TinyReasoner;
-import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.recipe.RunRecipes;
 import org.steelworks.ops.serve.ScriptedModel;
 import org.steelworks.text.chat.ChatMessage;
 

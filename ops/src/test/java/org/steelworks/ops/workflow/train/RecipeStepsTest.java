@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
 
 class RecipeStepsTest {
     @Test

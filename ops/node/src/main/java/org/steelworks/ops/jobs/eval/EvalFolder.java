@@ -16,8 +16,8 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.EvaluationSpec;
 import org.steelworks.eval.journal.SampleJournal;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 /**
  * The files of an evaluation job: {@code recipe.resolved.yaml}, {@code evaluation.yaml} (pins the checkpoint that was

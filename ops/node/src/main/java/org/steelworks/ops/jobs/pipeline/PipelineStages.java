@@ -12,8 +12,8 @@ import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.RunKind;
-import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.history.RunInputs;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 /**
  * The folders and recipes of a pipeline's stages, indexed from 0. A stage's recipe can be resolved once the previous

@@ -5,7 +5,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.data.clean.flow.PrepareProgress;
-import org.steelworks.ops.run.files.Eta;
+import org.steelworks.ops.run.plan.Eta;
 
 /**
  * Estimates a preprocessing job's remaining time. It measures from the first progress report, so work done before a

@@ -19,12 +19,12 @@ import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.remote.s3.FetchInputs;
 import org.steelworks.ops.remote.s3.S3Input;
 import org.steelworks.ops.run.data.RunDataState;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunRecipes;
-import org.steelworks.ops.run.files.RunTokenizer;
-import org.steelworks.ops.run.files.SettingsRule;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.history.RunOrigin;
+import org.steelworks.ops.run.recipe.FolderRecipe;
+import org.steelworks.ops.run.recipe.RunRecipes;
+import org.steelworks.ops.run.recipe.SettingsRule;
+import org.steelworks.ops.run.start.RunTokenizer;
 import org.steelworks.ops.run.tokens.RunTokens;
 
 /**

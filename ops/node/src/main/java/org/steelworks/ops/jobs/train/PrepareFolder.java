@@ -13,14 +13,14 @@ import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.remote.s3.FetchInputs;
 import org.steelworks.ops.remote.s3.S3Input;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.ReferencePass;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.history.EarlierAttempt;
 import org.steelworks.ops.run.history.JobReplay;
 import org.steelworks.ops.run.history.RunInputs;
 import org.steelworks.ops.run.history.RunOrigin;
+import org.steelworks.ops.run.recipe.FolderRecipe;
+import org.steelworks.ops.run.recipe.RunRecipes;
 import org.steelworks.ops.run.tokens.RunTokens;
 
 /**

@@ -5,8 +5,8 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.job.RunRequest;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.FolderRecipe;
 
 /** Reads how far the folder of a run that has no coordinator yet is saved. Blocks on disk I/O. */
 public record SavedSteps(RunRequest request) {

@@ -18,7 +18,7 @@ import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.machine.UserConfig;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.remote.mlflow.MlflowCredentials;
-import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.identity.UploadId;
 import org.steelworks.ops.run.inputs.InputCheck;
 import org.steelworks.ops.transfer.upload.UploadStore;
 

@@ -14,9 +14,9 @@ import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ForkSpec;
 import org.steelworks.ops.node.status.ClusterSnapshot;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.history.RunComparison;
+import org.steelworks.ops.run.recipe.FolderRecipe;
 
 /** Caches fork relations and run comparisons between page refreshes. Thread-safe. Blocks on disk I/O. */
 final class ForkCache {

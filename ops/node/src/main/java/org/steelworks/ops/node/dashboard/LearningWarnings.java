@@ -15,9 +15,9 @@ import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.run.curves.RewardSignal;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.SettingsRule;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.FolderRecipe;
+import org.steelworks.ops.run.recipe.SettingsRule;
 
 /** The warnings about what a fine-tuning run learns. They come from its folder, and so outlast its events. */
 record LearningWarnings(Html html, Words words) {

@@ -21,7 +21,7 @@ import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.files.Completions;
-import org.steelworks.ops.run.files.Eta;
+import org.steelworks.ops.run.plan.Eta;
 import org.steelworks.ops.run.replay.VerifiedPart;
 
 /** The page of one job: progress, curves, checkpoints, recipe, generations, workers and events. */

@@ -12,7 +12,7 @@ import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.DeviceAlerts;
 import org.steelworks.ops.node.status.RunFacts;
 import org.steelworks.ops.node.status.WorkerView;
-import org.steelworks.ops.run.files.Eta;
+import org.steelworks.ops.run.plan.Eta;
 
 /** The sections that several pages show. Each has an id and is replaced as a whole when it changes. */
 record Sections(Html html, Words words) {

@@ -33,7 +33,7 @@ import org.steelworks.ops.platform.machine.GpuHealth;
 import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.platform.machine.Processors;
 import org.steelworks.ops.run.files.ReasonJson;
-import org.steelworks.ops.run.files.TrustJson;
+import org.steelworks.ops.run.trust.TrustJson;
 
 /**
  * The API's status replies: snake-case fields, lowercase states and ISO 8601 times. Objects with a reason

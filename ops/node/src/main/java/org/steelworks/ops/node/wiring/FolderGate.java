@@ -20,7 +20,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.RunStart;
 import org.steelworks.ops.jobs.train.SavedSteps;
-import org.steelworks.ops.run.files.FolderLock;
+import org.steelworks.ops.run.folder.FolderLock;
 
 /**
  * Starts a job's run once its folder is free, however long that takes. A frozen control node keeps its locks, and a file

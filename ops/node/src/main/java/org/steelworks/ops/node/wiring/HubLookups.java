@@ -29,7 +29,7 @@ import org.steelworks.core.job.JobScheduler.Submit;
 import org.steelworks.ops.remote.hub.Hub;
 import org.steelworks.ops.remote.hub.HubProgress;
 import org.steelworks.ops.remote.hub.HubSettings;
-import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 /**
  * Delays a job submission that references Hugging Face Hub models until their revisions and configurations are in this

@@ -22,9 +22,9 @@ import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.TaskListener;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.run.data.ShardCheck;
-import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.SubmittedExamples;
 import org.steelworks.ops.run.inputs.ReadRecipe;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 /** Checks that the files of a submitted recipe exist on this node. Only child processes open the files. */
 record SubmitCheck(ChildTasks tasks, ShardCopies copies, MissingFilesRule rule, HubSettings hub)

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.checkpoint.store.DirectoryStore;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.transfer.download.DownloadProtocol.Cause;
 
 /** Resolves paths in a job's folder, and refuses those that leave it or pass through a symbolic link. */

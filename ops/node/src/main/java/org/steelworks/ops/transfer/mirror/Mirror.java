@@ -6,7 +6,7 @@ import java.util.Optional;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.CheckpointSpec;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /**
  * A run folder and its mirror, a backup in S3.

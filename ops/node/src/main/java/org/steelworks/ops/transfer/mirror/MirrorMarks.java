@@ -18,8 +18,8 @@ import org.steelworks.core.s3.S3Url;
 import org.steelworks.ops.remote.s3.S3Settings;
 import org.steelworks.ops.remote.s3.S3Storage;
 import org.steelworks.ops.run.files.AuditFile;
-import org.steelworks.ops.run.files.FolderLock;
-import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.folder.FolderLock;
+import org.steelworks.ops.run.recipe.FolderRecipe;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
 
 /**

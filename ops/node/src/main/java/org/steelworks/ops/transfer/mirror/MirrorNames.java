@@ -8,12 +8,12 @@ import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.ops.platform.version.BuildsFile;
 import org.steelworks.ops.run.files.AuditFile;
-import org.steelworks.ops.run.files.FirstArithmetic;
-import org.steelworks.ops.run.files.RunDataFile;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunLicence;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.folder.RunDataFile;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.FirstArithmetic;
+import org.steelworks.ops.run.start.RunLicence;
 
 /**
  * The allowlist of run folder files that are mirrored besides checkpoints. Nothing else is uploaded or restored,

@@ -25,9 +25,9 @@ import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.ops.remote.s3.S3Settings;
 import org.steelworks.ops.remote.s3.S3Storage;
 import org.steelworks.ops.run.files.AuditFile;
-import org.steelworks.ops.run.files.FolderLock;
-import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
+import org.steelworks.ops.run.folder.FolderLock;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
 

@@ -36,9 +36,9 @@ import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.remote.s3.S3Settings;
 import org.steelworks.ops.remote.s3.S3Storage;
 import org.steelworks.ops.run.files.CheckpointBackup;
-import org.steelworks.ops.run.files.FolderLock;
-import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
+import org.steelworks.ops.run.folder.FolderLock;
+import org.steelworks.ops.run.folder.RunDataFile;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
 

@@ -9,11 +9,11 @@ import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.remote.s3.S3Settings;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.history.RunInputs;
 import org.steelworks.ops.run.inputs.InputCheck;
+import org.steelworks.ops.run.recipe.FolderRecipe;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 /**
  * Restores a new job's folder from its mirror. The result describes what was restored, and is empty for a new run. It

@@ -14,7 +14,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.node.ControlPeer;
-import org.steelworks.ops.run.files.FolderLock;
+import org.steelworks.ops.run.folder.FolderLock;
 import org.steelworks.ops.transfer.download.DownloadHost;
 
 /**

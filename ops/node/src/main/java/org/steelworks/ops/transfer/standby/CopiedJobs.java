@@ -10,7 +10,7 @@ import org.steelworks.core.jobfiles.FolderDeletion;
 import org.steelworks.core.witness.Fact;
 import org.steelworks.core.witness.FactFolder;
 import org.steelworks.core.witness.Witness;
-import org.steelworks.ops.run.files.FolderLock;
+import org.steelworks.ops.run.folder.FolderLock;
 
 /**
  * Applies the journal's facts to this node's copies of the jobs' folders. The node's witness gets every fact that it lacks,

@@ -25,7 +25,7 @@ import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.catalog.NewerCopy;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.core.io.Disk;
-import org.steelworks.ops.run.files.FolderLock;
+import org.steelworks.ops.run.folder.FolderLock;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.FileFacts;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Piece;
 

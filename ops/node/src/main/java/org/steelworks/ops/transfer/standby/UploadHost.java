@@ -18,7 +18,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Daemons;
-import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.identity.UploadId;
 import org.steelworks.ops.transfer.range.FileRanges;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Piece;
 import org.steelworks.ops.transfer.standby.UploadProtocol.Fetch;

@@ -11,7 +11,7 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.identity.UploadId;
 import org.steelworks.ops.transfer.standby.UploadProtocol.Fetch;
 import org.steelworks.ops.transfer.standby.UploadProtocol.Fetched;
 import org.steelworks.ops.transfer.standby.UploadProtocol.ToHost;

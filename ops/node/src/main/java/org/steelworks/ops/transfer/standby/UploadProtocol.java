@@ -1,7 +1,7 @@
 package org.steelworks.ops.transfer.standby;
 
 import org.apache.pekko.actor.typed.ActorRef;
-import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.identity.UploadId;
 
 /** Messages between control nodes, each of which keeps a copy of every upload. */
 public final class UploadProtocol {

@@ -21,7 +21,7 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /**
  * Passes the recipes and states of training jobs to {@link RunTrackers}. It is a child of the job scheduler, so only one

@@ -23,9 +23,9 @@ import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.recipe.RunInputCopies;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunDataFile;
-import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.folder.RunDataFile;
+import org.steelworks.ops.run.identity.UploadId;
+import org.steelworks.ops.run.recipe.FolderRecipe;
 import org.steelworks.ops.transfer.upload.UploadRefused.Reason;
 
 /**

@@ -1,6 +1,6 @@
 package org.steelworks.ops.transfer.upload;
 
-import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.identity.UploadId;
 
 /**
  * Replicates uploads to the other control nodes, if each has its own jobs folder. Calls block until those nodes reply.

@@ -3,7 +3,7 @@ package org.steelworks.ops.transfer.upload;
 import com.typesafe.config.Config;
 import java.nio.file.Path;
 import java.time.Duration;
-import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.identity.UploadId;
 
 /**
  * The settings under {@code steel.uploads}.

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.io.Disk;
-import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.identity.UploadId;
 import org.steelworks.ops.transfer.upload.UploadManifest.Entry;
 
 /**

@@ -2,7 +2,7 @@ package org.steelworks.ops.transfer.upload;
 
 import java.nio.file.Path;
 import java.util.List;
-import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.identity.UploadId;
 
 /**
  * The progress of an upload.

@@ -20,7 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.io.Disk;
 import org.steelworks.ops.platform.machine.ByteSize;
-import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.identity.UploadId;
 import org.steelworks.ops.transfer.upload.UploadManifest.Entry;
 import org.steelworks.ops.transfer.upload.UploadRefused.Reason;
 

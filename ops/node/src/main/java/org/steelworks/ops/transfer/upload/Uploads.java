@@ -8,7 +8,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.identity.UploadId;
 
 /** The uploads of a control node: its store, the jobs that need them, and the copies on other control nodes. */
 public record Uploads(UploadStore store, UploadReferences references, UploadReplicator replicator) {

@@ -22,9 +22,9 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.data.finetune.example.RowsProgress;
-import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.ReferencePass;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.recipe.RunRecipes;
 import org.steelworks.ops.testkit.TinyModel;
 
 /**

@@ -18,8 +18,8 @@ import org.steelworks.ops.node.status.SampleCluster;
 import org.steelworks.ops.run.curves.SampleSteps;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.files.Completions;
-import org.steelworks.ops.run.files.InitialModelCopy;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.start.InitialModelCopy;
 
 class LearningWarningsTest {
     @TempDir

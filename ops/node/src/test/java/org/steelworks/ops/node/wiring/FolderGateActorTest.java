@@ -22,7 +22,7 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.testkit.ActorKits;
-import org.steelworks.ops.run.files.FolderLock;
+import org.steelworks.ops.run.folder.FolderLock;
 
 class FolderGateActorTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);

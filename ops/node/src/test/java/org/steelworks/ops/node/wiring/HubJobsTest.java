@@ -46,7 +46,7 @@ import org.steelworks.ops.remote.hub.Hub;
 import org.steelworks.ops.remote.hub.HubProgress;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.remote.hub.LocalHub;
-import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 /** Tests hub model names in recipes, from parsing to the start of the run. */
 @Timeout(60)

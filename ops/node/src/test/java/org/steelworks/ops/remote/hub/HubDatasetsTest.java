@@ -37,7 +37,7 @@ import org.steelworks.data.read.input.DatasetFolder;
 import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.read.record.Split;
 import org.steelworks.ops.node.wiring.RecipeFiles;
-import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 /** Tests which files of a data set are downloaded. Each file's content is its name. */
 class HubDatasetsTest {

@@ -40,9 +40,9 @@ import org.steelworks.ops.remote.s3.S3Object;
 import org.steelworks.ops.remote.s3.S3Server;
 import org.steelworks.ops.remote.s3.S3Storage;
 import org.steelworks.ops.run.files.AuditFile;
-import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
-import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.identity.UploadId;
 import org.steelworks.ops.run.inputs.InputCheck;
 import org.steelworks.ops.testkit.TinyModel;
 

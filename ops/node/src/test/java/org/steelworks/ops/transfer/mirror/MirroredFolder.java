@@ -21,7 +21,7 @@ import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.ops.remote.s3.MemoryS3;
 import org.steelworks.ops.remote.s3.S3Settings;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.testkit.TinyModel;
 
 /** A run folder with real checkpoints and an abridged ledger, and the operations of its mirror. */

@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.ops.run.files.FolderLock;
 import org.steelworks.ops.run.files.Replication;
+import org.steelworks.ops.run.folder.FolderLock;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Change;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Copied;
 

@@ -18,7 +18,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.identity.UploadId;
 import org.steelworks.ops.transfer.upload.UploadManifest.Entry;
 import org.steelworks.ops.transfer.upload.UploadRefused.Reason;
 

@@ -17,7 +17,7 @@ import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.TaskProgress;
-import org.steelworks.ops.run.files.RunDataFile;
+import org.steelworks.ops.run.folder.RunDataFile;
 import org.steelworks.ops.run.tokens.RunTokens;
 
 /**

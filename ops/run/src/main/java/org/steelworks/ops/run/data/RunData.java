@@ -19,8 +19,8 @@ import org.steelworks.data.shard.ShardCopies;
 import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.remote.s3.FetchInputs;
-import org.steelworks.ops.run.files.RunDataFile;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunDataFile;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /**
  * A run's data, opened in this process to read samples without a cluster. Opening hashes new or changed shards, so do

@@ -31,10 +31,10 @@ import org.steelworks.data.shard.ShardDamage;
 import org.steelworks.data.shard.ShardListing;
 import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.ops.platform.child.ChildTasks;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunDataFile;
-import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
+import org.steelworks.ops.run.folder.RunDataFile;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.FolderRecipe;
 import org.steelworks.ops.run.tokens.RunTokens;
 
 /**

@@ -24,10 +24,10 @@ import org.steelworks.data.growth.MixtureChange;
 import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.TaskProgress;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunDataFile;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.folder.RunDataFile;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.FolderRecipe;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 /** Changes the data of a stopped run. The change takes effect when the run resumes. */
 public final class StoppedRunData {

@@ -2,7 +2,7 @@
  * The shards that a run reads, and changes to them during the run.
  *
  * <ul>
- *   <li>{@link org.steelworks.ops.run.files.RunDataFile} is the record in the run folder: all shards, and the step at
+ *   <li>{@link org.steelworks.ops.run.folder.RunDataFile} is the record in the run folder: all shards, and the step at
  *       which each was added. Everything else derives from this record and the recipe.
  *   <li>{@link org.steelworks.ops.run.data.RunDataState} is the coordinator's view, while data nodes have the shards
  *       open.

@@ -17,10 +17,10 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunLicence;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.identity.StoredTeacher;
+import org.steelworks.ops.run.recipe.FolderRecipe;
+import org.steelworks.ops.run.start.RunLicence;
 import org.steelworks.ops.run.trust.ModelTrust;
 import org.steelworks.ops.run.trust.TrustText;
 

@@ -22,8 +22,8 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.remote.hub.RecordedModels;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.start.RunTokenizer;
 
 /**
  * Exports a model with its tokenizer, chat settings, licence and model card.

@@ -21,7 +21,7 @@ import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.ops.remote.hub.Hub;
 import org.steelworks.ops.remote.hub.HubSettings;
-import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.recipe.FolderRecipe;
 
 /**
  * Finds the multimodal wrapper that a model's training started from. A run has it in its copy of the starting model,

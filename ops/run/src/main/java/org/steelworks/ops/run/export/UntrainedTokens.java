@@ -17,7 +17,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.eval.inference.ModelFolder;
-import org.steelworks.ops.run.files.SettingsRule;
+import org.steelworks.ops.run.recipe.SettingsRule;
 import org.steelworks.text.tokens.TokenizerExtension;
 
 /**

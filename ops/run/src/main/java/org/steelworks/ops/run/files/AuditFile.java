@@ -25,6 +25,7 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.RunLauncher;
 import org.steelworks.core.run.machine.AuditRecord;
+import org.steelworks.ops.run.folder.FolderLock;
 
 /** A run's {@code audits.json}. While the run is active, only the thread of {@link RunFiles} changes it. */
 public final class AuditFile {

@@ -21,6 +21,7 @@ import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /**
  * Translates members' reports about their checkpoint parts into commands for the run's {@link CheckpointKeeper}. A save

@@ -8,6 +8,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Disk;
+import org.steelworks.ops.run.folder.FolderLock;
 
 /**
  * Appends the events of a preprocessing, evaluation or verification job to its {@code events.jsonl}, except progress

@@ -25,6 +25,8 @@ import org.steelworks.core.run.RunProgress;
 import org.steelworks.core.run.RunStorage;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.ops.run.curves.MetricNames;
+import org.steelworks.ops.run.folder.FolderLock;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /**
  * Writes a run's ledger, metrics and events. After a write error, such as a full disk, records stay in a bounded queue

@@ -11,6 +11,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import org.steelworks.ops.run.folder.FileTail;
+import org.steelworks.ops.run.folder.FolderLock;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /** Determines from a run's folder alone whether the run is still training. Reads only the tails of its files. */
 public final class RunEnd {

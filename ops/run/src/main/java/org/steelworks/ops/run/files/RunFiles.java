@@ -61,6 +61,12 @@ import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.MixtureChange;
 import org.steelworks.ops.platform.version.BuildsFile;
 import org.steelworks.ops.run.curves.RewardSignal;
+import org.steelworks.ops.run.folder.FolderLock;
+import org.steelworks.ops.run.folder.RunDataFile;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.FolderRecipe;
+import org.steelworks.ops.run.start.InitialModelCopy;
+import org.steelworks.ops.run.start.RunTokenizer;
 
 /**
  * Manages the files in a run folder: {@code ledger.jsonl}, {@code metrics.jsonl}, {@code events.jsonl},

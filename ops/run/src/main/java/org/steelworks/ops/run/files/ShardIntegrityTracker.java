@@ -24,6 +24,8 @@ import org.steelworks.core.spec.DataSpec;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.shard.ShardDamage;
+import org.steelworks.ops.run.folder.FolderLock;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /**
  * Tracks which of a run's steps are known to come from intact shards. It chooses the next shard for the background

@@ -11,6 +11,7 @@ import org.steelworks.core.model.FlopCount;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.gpu.objective.ObjectiveMetrics;
 import org.steelworks.ops.run.curves.StepMetricsJson;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /** Formats the lines of a run's files: ledger records and metrics from decisions, and events from notices. */
 final class StepLines {

@@ -1,2 +1,2 @@
-/** The folder of a run: its recipe, lock, event log, step records and checkpoints. */
+/** Writes and reads the records of a run: its ledger, metrics, events, log, audits and checkpoints. */
 package org.steelworks.ops.run.files;

@@ -30,12 +30,12 @@ import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.export.RunWrapper;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.InitialModelCopy;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunLicence;
-import org.steelworks.ops.run.files.StartingModel;
-import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.identity.UploadId;
+import org.steelworks.ops.run.recipe.FolderRecipe;
+import org.steelworks.ops.run.recipe.StartingModel;
+import org.steelworks.ops.run.start.InitialModelCopy;
+import org.steelworks.ops.run.start.RunLicence;
 
 /** Stores a run's initial weights in its {@code start} folder. Blocks on disk I/O. */
 public final class InitialWeights {

@@ -7,7 +7,7 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.ops.run.data.RunData;
-import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.recipe.FolderRecipe;
 
 /**
  * Ensures that re-encoding never changes the tokenized rows of a started run. The rows may be missing, for example on a

@@ -36,7 +36,7 @@ import org.steelworks.gpu.selftest.SelfTestCase;
 import org.steelworks.gpu.selftest.TestedKernels;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /** Computes sequence log-probabilities under DPO's reference model, on a dedicated device thread. */
 public final class ReferenceScorer implements RowScorer, AutoCloseable {

@@ -5,7 +5,7 @@ import java.util.List;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.AnswerClasses;
 import org.steelworks.data.finetune.example.RowsRequest;
-import org.steelworks.ops.run.files.StartingModel;
+import org.steelworks.ops.run.recipe.StartingModel;
 
 /** Builds the tokenization request for a fine-tuning run's examples. Reads the model folder. */
 public final class TuningExamples {

@@ -33,12 +33,12 @@ import org.steelworks.data.finetune.example.RowsReport;
 import org.steelworks.data.finetune.example.RowsRequest;
 import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.run.data.SourceEpochs;
-import org.steelworks.ops.run.files.FirstArithmetic;
-import org.steelworks.ops.run.files.RunTokenizer;
-import org.steelworks.ops.run.files.SettingsRule;
-import org.steelworks.ops.run.files.StartingModel;
 import org.steelworks.ops.run.identity.InputRecord;
 import org.steelworks.ops.run.identity.StoredTeacher;
+import org.steelworks.ops.run.recipe.FirstArithmetic;
+import org.steelworks.ops.run.recipe.SettingsRule;
+import org.steelworks.ops.run.recipe.StartingModel;
+import org.steelworks.ops.run.start.RunTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**

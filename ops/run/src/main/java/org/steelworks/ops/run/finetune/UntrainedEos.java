@@ -11,8 +11,8 @@ import org.steelworks.data.finetune.example.RowsRequest;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.inference.TrainedChatFormat;
-import org.steelworks.ops.run.files.RunTokenizer;
-import org.steelworks.ops.run.files.SettingsRule;
+import org.steelworks.ops.run.recipe.SettingsRule;
+import org.steelworks.ops.run.start.RunTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**

@@ -10,11 +10,11 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.growth.DataRecord;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunDataFile;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.folder.RunDataFile;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.FolderRecipe;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 /** The files that a job has left in a run folder without training a step. They do not bind the next job. */
 public final class EarlierAttempt {

@@ -20,9 +20,9 @@ import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.growth.InvalidMixture;
 import org.steelworks.ops.run.data.RequestedWeights;
 import org.steelworks.ops.run.data.RunDataState;
-import org.steelworks.ops.run.files.RunDataFile;
-import org.steelworks.ops.run.files.SettingsRule;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.folder.RunDataFile;
+import org.steelworks.ops.run.recipe.SettingsRule;
 import org.steelworks.ops.run.replay.RecordedRun;
 
 /** Compares a fork's recipe with its parent's, and rejects unsupported changes. */

@@ -15,8 +15,8 @@ import org.steelworks.core.json.Mappers;
 import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.FolderRecipe;
 
 /** Turns the recipes of several jobs into the columns of a table. */
 public final class RecipeColumns {

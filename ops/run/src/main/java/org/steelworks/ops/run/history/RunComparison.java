@@ -13,8 +13,8 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.ledger.ReplayRule;
 import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.FolderRecipe;
 
 /**
  * The differences between runs. Computing them blocks on disk I/O.

@@ -24,10 +24,8 @@ import org.steelworks.data.read.input.DisplayName;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.remote.s3.FetchInputs;
 import org.steelworks.ops.remote.s3.S3Input;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.identity.ContentDigests;
 import org.steelworks.ops.run.identity.InputRecord;
 import org.steelworks.ops.run.identity.InputRule;
@@ -35,6 +33,8 @@ import org.steelworks.ops.run.identity.InputRule.Finding;
 import org.steelworks.ops.run.identity.InputRule.Verdict;
 import org.steelworks.ops.run.identity.InputRule.Version;
 import org.steelworks.ops.run.identity.StoredTeacher;
+import org.steelworks.ops.run.recipe.FolderRecipe;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 /**
  * Compares the inputs that a recipe names with those that the run in a folder began with ({@link InputRule}). The run's

@@ -18,14 +18,14 @@ import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.remote.hub.RecordedModels;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunLicence;
 import org.steelworks.ops.run.finetune.InitialWeights;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.FolderRecipe;
 import org.steelworks.ops.run.replay.RecordedRun;
 import org.steelworks.ops.run.replay.Replay;
 import org.steelworks.ops.run.replay.StepReplay;
+import org.steelworks.ops.run.start.RunLicence;
 import org.steelworks.ops.run.tokens.TeacherTokens;
 import org.steelworks.ops.run.trust.ModelTrust;
 

@@ -21,11 +21,11 @@ import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.remote.hub.RecordedModels;
 import org.steelworks.ops.remote.s3.FetchInputs;
 import org.steelworks.ops.remote.s3.S3Input;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunLicence;
 import org.steelworks.ops.run.finetune.InitialWeights;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.identity.StoredTeacher;
 import org.steelworks.ops.run.replay.Replay;
+import org.steelworks.ops.run.start.RunLicence;
 
 /**
  * Brings the teacher that a recipe names into a run's folder, in the same way as the starting model. Blocks on disk I/O,

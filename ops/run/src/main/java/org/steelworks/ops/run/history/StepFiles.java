@@ -17,15 +17,15 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
 import org.steelworks.ops.run.files.AuditFile;
-import org.steelworks.ops.run.files.FileCopies;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunLicence;
-import org.steelworks.ops.run.files.RunTokenizer;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.folder.FileCopies;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.identity.StoredTeacher;
 import org.steelworks.ops.run.replay.RecordedRun;
 import org.steelworks.ops.run.replay.Replay;
 import org.steelworks.ops.run.replay.StepReplay;
+import org.steelworks.ops.run.start.RunLicence;
+import org.steelworks.ops.run.start.RunTokenizer;
 
 /** Writes the state of a run after a given step to files. Blocks on disk I/O and during any replay. */
 public final class StepFiles {

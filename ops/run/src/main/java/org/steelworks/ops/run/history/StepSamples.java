@@ -27,8 +27,8 @@ import org.steelworks.ops.remote.s3.S3Copies;
 import org.steelworks.ops.remote.s3.S3Input;
 import org.steelworks.ops.remote.s3.S3Progress;
 import org.steelworks.ops.run.data.RunDataState;
-import org.steelworks.ops.run.files.RunTokenizer;
 import org.steelworks.ops.run.replay.RecordedRun;
+import org.steelworks.ops.run.start.RunTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Decodes the samples of a run's steps to text. Read-only, blocking and not thread-safe. */

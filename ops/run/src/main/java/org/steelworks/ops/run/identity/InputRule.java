@@ -3,7 +3,6 @@ package org.steelworks.ops.run.identity;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.steelworks.data.read.input.DisplayName;
-import org.steelworks.ops.run.files.UploadId;
 
 /**
  * Decides whether an input is the one that the work began with. The content decides. The location matters only if a

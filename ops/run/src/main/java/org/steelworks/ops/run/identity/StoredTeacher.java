@@ -25,7 +25,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.remote.hub.Hub;
 import org.steelworks.ops.remote.hub.HubSettings;
-import org.steelworks.ops.run.files.RunLicence;
+import org.steelworks.ops.run.start.RunLicence;
 
 /**
  * A teacher in a run's folder. Blocks on disk I/O.

@@ -42,11 +42,11 @@ import org.steelworks.data.shard.ShardCopies;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.remote.hub.Hub;
 import org.steelworks.ops.remote.hub.HubSettings;
-import org.steelworks.ops.run.files.RunDataFile;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunLicence;
-import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.run.folder.RunDataFile;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.identity.StoredTeacher;
+import org.steelworks.ops.run.start.RunLicence;
+import org.steelworks.ops.run.start.RunTokenizer;
 
 /**
  * Finds every file, model and program that a recipe's job will use, including transitive references. It opens a file

@@ -4,7 +4,7 @@ import org.steelworks.core.job.RecipeSource;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.TaskProgress;
-import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 /** Reads a recipe with its model configurations and chat templates. */
 public record ReadRecipe(RecipeSource source) implements ChildTask<Recipe> {

@@ -29,7 +29,7 @@ import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.train.RunDevice;
 import org.steelworks.ops.run.data.RunData;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /**
  * Recomputes a run's steps on one device, without a cluster, and compares them with the run's ledger. It does not

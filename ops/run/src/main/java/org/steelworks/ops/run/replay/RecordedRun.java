@@ -32,10 +32,10 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.ops.remote.hub.RecordedModels;
 import org.steelworks.ops.run.data.RunData;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.identity.StoredTeacher;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 /** A read-only snapshot of a training run's folder. The run may keep training. Blocking, and not thread-safe. */
 public final class RecordedRun implements Closeable {

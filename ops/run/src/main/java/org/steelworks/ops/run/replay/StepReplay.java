@@ -28,8 +28,8 @@ import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.train.RunDevice;
 import org.steelworks.ops.run.data.RunData;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.FolderRecipe;
 
 /**
  * Rebuilds the state of a run after any step, from the preceding checkpoint. Every replayed step must match the ledger.

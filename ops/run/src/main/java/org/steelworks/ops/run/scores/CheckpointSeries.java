@@ -16,7 +16,7 @@ import org.steelworks.checkpoint.catalog.CheckpointLocation.CompleteCheckpoint;
 import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.eval.run.EvalSpec;
 import org.steelworks.ops.run.files.RunEnd;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /**
  * Yields a run's unscored checkpoints as they appear. Scores are stored in the run's {@code scores.jsonl}, so a new

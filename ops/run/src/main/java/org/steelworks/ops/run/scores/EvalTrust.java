@@ -10,8 +10,8 @@ import java.util.Optional;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.json.Mappers;
 import org.steelworks.eval.run.EvalRun;
-import org.steelworks.ops.run.files.TrustJson;
 import org.steelworks.ops.run.trust.ModelTrust;
+import org.steelworks.ops.run.trust.TrustJson;
 import org.steelworks.ops.run.trust.TrustText;
 
 /**

@@ -16,7 +16,7 @@ import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.ops.run.curves.RunPlots;
 import org.steelworks.ops.run.curves.TensorBoardFile;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /** Adds a checkpoint's scores to its run's {@code scores.jsonl}, TensorBoard events and {@code plots}. */
 public final class RunScores {

@@ -12,7 +12,7 @@ import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.io.Futures;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /**
  * The chapters of a run's checkpoints before an evaluation loads one. A rollback during the evaluation can replace the

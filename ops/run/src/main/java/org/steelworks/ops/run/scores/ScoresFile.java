@@ -23,7 +23,7 @@ import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.io.Disk;
-import org.steelworks.ops.run.files.FileTail;
+import org.steelworks.ops.run.folder.FileTail;
 
 /**
  * A run's append-only {@code scores.jsonl}, with one score per line. Partial or unrecognized lines are ignored. Several

@@ -16,11 +16,11 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec.ValidationRule;
 import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.format.InvalidShard;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunRecipes;
-import org.steelworks.ops.run.files.SettingsRule;
-import org.steelworks.ops.run.files.SettingsRule.Warning;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.FolderRecipe;
+import org.steelworks.ops.run.recipe.RunRecipes;
+import org.steelworks.ops.run.recipe.SettingsRule;
+import org.steelworks.ops.run.recipe.SettingsRule.Warning;
 
 /**
  * A recipe whose open keys and token ids are decided. A new run decides them by {@link TokenRule}, and stores them in

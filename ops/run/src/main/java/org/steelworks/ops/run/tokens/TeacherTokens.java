@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Optional;
 import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.spec.RunSpec;
-import org.steelworks.ops.run.files.SettingsRule.Warning;
-import org.steelworks.ops.run.files.StartingModel;
+import org.steelworks.ops.run.recipe.SettingsRule.Warning;
+import org.steelworks.ops.run.recipe.StartingModel;
 
 /**
  * Reads the tokenizers of a run and of the teacher that its recipe names, and applies {@link TeacherTokenRule}. Each

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.format.InvalidShard;
-import org.steelworks.ops.run.files.SettingsRule.Warning;
+import org.steelworks.ops.run.recipe.SettingsRule.Warning;
 
 /**
  * Resolves the tokens of a new pretraining run. The shards decide, because the model learns what they contain. The

@@ -26,8 +26,8 @@ import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.run.files.AuditFile;
-import org.steelworks.ops.run.files.FolderRecipe;
-import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.FolderRecipe;
 
 /**
  * The step of a run that a stored model has the weights of. Blocks on disk I/O.

@@ -31,7 +31,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.ops.platform.machine.WorkerJvm;
-import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 class ChildTasksTest {
     private final ChildTasks tasks = ChildTasks.of(TaskSettings.from(

@@ -52,12 +52,12 @@ import org.steelworks.data.growth.DataChange;
 import org.steelworks.data.growth.MixtureChange;
 import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.data.shard.format.TokenType;
-import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.Replication;
-import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunFiles;
-import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
+import org.steelworks.ops.run.folder.RunDataFile;
+import org.steelworks.ops.run.recipe.FolderRecipe;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 /**
  * A seeded random scenario for a run whose corpus grows, with real run files and shards. It trains, stops, kills and

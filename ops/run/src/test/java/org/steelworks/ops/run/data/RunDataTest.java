@@ -32,7 +32,7 @@ import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.data.shard.format.TokenType;
 import org.steelworks.ops.examples.QuickstartCorpus;
-import org.steelworks.ops.run.files.RunDataFile;
+import org.steelworks.ops.run.folder.RunDataFile;
 
 /**
  * Tests {@link RunData}: weighted mixing of shard sets, compatibility checks, and changes to the data of an existing

@@ -13,6 +13,7 @@ import org.steelworks.core.device.Trust;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.RunLauncher;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.ops.run.folder.FolderLock;
 
 class AuditFileTest {
     private static final String WRONG = "gpu-2/w3";

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.ops.run.folder.FolderLock;
 
 class JobEventWriterTest {
     private static final Instant NOW = Instant.parse("2026-03-01T10:00:00Z");

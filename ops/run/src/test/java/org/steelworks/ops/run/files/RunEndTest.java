@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.run.folder.FolderLock;
 
 class RunEndTest {
     private static final String LEGACY_SUSPENDED_REASON =

@@ -75,6 +75,10 @@ import org.steelworks.core.testkit.TestModels;
 import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.plan.FeedPlan;
 import org.steelworks.data.shard.ShardDamage;
+import org.steelworks.ops.run.folder.DataFiles;
+import org.steelworks.ops.run.folder.RunDataFile;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.FolderRecipe;
 
 class RunFilesTest {
     private static final ModelSpec MODEL = TestModels.small().build();

@@ -1,4 +1,4 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.recipe;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

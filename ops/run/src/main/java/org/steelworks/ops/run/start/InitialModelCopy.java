@@ -1,4 +1,4 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.start;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
 import org.steelworks.checkpoint.huggingface.ModelImport;
@@ -18,6 +19,7 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.ops.run.folder.FileCopies;
 
 /**
  * Copies a run's initial model into its {@code start} folder. A user's files are copied rather than hard-linked,
@@ -111,7 +113,7 @@ public final class InitialModelCopy {
     private static List<Path> siblingCopies(Path dir) {
         Path own = dir.toAbsolutePath().normalize();
         boolean isTeacher = RunInputCopies.isTeacherFolder(own);
-        Path run = isTeacher ? own.getParent().getParent() : own;
+        Path run = isTeacher ? own.resolve("../..").normalize() : own;
         Path parent = run.getParent();
         Stream<Path> nestedSiblings =
                 children(parent == null ? null : parent.getParent()).map(other -> other.resolve(run.getFileName()));
@@ -124,7 +126,7 @@ public final class InitialModelCopy {
     }
 
     /** Empty for a folder that cannot be listed. */
-    private static Stream<Path> children(Path folder) {
+    private static Stream<Path> children(@Nullable Path folder) {
         try {
             return folder == null || !Files.isDirectory(folder) ? Stream.empty() : Disk.list(folder).stream();
         } catch (IOException | UncheckedIOException notReadable) {

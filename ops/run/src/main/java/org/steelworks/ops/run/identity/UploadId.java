@@ -1,4 +1,4 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.identity;
 
 import java.util.Set;
 import java.util.regex.Pattern;

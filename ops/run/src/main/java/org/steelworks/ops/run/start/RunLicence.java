@@ -1,4 +1,4 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.start;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -18,6 +18,8 @@ import org.steelworks.core.hub.HubCache;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.FolderRecipe;
 
 /**
  * The licence that a run inherits from its initial model. It is copied into the run folder when the run starts. If a

@@ -1,4 +1,4 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.folder;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,7 +27,7 @@ public final class FileCopies {
     }
 
     /** Whether a file belongs in the copy of a model. Weights in other formats do not. */
-    static boolean isModelFile(Path file) {
+    public static boolean isModelFile(Path file) {
         String name = file.getFileName().toString();
         return Files.isRegularFile(file)
                 && (name.matches(".*\\.(safetensors|json|txt|jinja|model)")
@@ -48,7 +48,7 @@ public final class FileCopies {
         Disk.sync(to);
     }
 
-    static boolean tryLink(Path file, Path link) {
+    public static boolean tryLink(Path file, Path link) {
         try {
             Files.createLink(link, file);
             return true;

@@ -1,13 +1,15 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.recipe;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /**
  * The number of compute threads per worker of a stored run.
@@ -19,7 +21,7 @@ public record RunThreads(int recorded, int current) {
     private static final String KEY = FixedRecipeKeys.THREADS.substring(FixedRecipeKeys.THREADS.indexOf('.') + 1);
 
     /** Reads the counts from a run folder, or returns null if it has no steps. Blocks on disk I/O. */
-    public static RunThreads of(Path dir, RecipeReader recipes) throws IOException {
+    public static @Nullable RunThreads of(Path dir, RecipeReader recipes) throws IOException {
         String recipe = FolderRecipe.recorded(dir);
         if (recipe.isEmpty() || FolderRecipe.steps(dir) == 0) {
             return null;

@@ -1,10 +1,11 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.recipe;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
@@ -28,7 +29,7 @@ import org.steelworks.text.tokens.InvalidTokenizer;
  * @param generationConfig its generation settings; null if Steelworks pretrained it and it has none
  */
 public record StartingModel(
-        ModelSource model, Path tokenizer, Optional<ChatTemplateText> template, ObjectNode generationConfig) {
+        ModelSource model, Path tokenizer, Optional<ChatTemplateText> template, @Nullable ObjectNode generationConfig) {
     /** Reads the files stored with the model's weights. */
     public static StartingModel of(ModelSource model) throws IOException {
         Path configuredTokenizer = model.tokenizer() == null ? null : Path.of(model.tokenizer());

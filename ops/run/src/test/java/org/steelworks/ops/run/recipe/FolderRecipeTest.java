@@ -1,4 +1,4 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.recipe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
@@ -20,6 +20,8 @@ import org.steelworks.core.spec.RunTraits;
 import org.steelworks.core.spec.SpecDigest;
 import org.steelworks.core.testkit.TestModels;
 import org.steelworks.data.plan.FeedPlan;
+import org.steelworks.ops.run.folder.DataFiles;
+import org.steelworks.ops.run.folder.RunFolder;
 
 class FolderRecipeTest {
     private static final ModelSpec MODEL = TestModels.small().build();

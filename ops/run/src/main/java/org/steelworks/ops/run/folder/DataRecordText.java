@@ -1,4 +1,4 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.folder;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.steelworks.core.digest.JsonErrorPosition;
 import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.ledger.ShardEntry;
@@ -124,7 +125,7 @@ final class DataRecordText {
         return new MixtureChange(weights, effectivePosition(node));
     }
 
-    private static DataPlace effectivePosition(JsonNode node) {
+    private static @Nullable DataPlace effectivePosition(JsonNode node) {
         return node.path("after_step").isNull()
                 ? null
                 : new DataPlace(number(node, "after_step"), number(node, "generation"));
@@ -154,7 +155,7 @@ final class DataRecordText {
         return node.path(key).longValue();
     }
 
-    private static InvalidShard corruptFileError(Path file, String problem, Throwable cause) {
+    private static InvalidShard corruptFileError(Path file, @Nullable String problem, @Nullable Throwable cause) {
         return new InvalidShard(
                 file + ": " + problem + "; this file lists the run's shards and was edited or damaged: restore it",
                 cause);

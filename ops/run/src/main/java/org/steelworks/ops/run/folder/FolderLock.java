@@ -1,4 +1,4 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.folder;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -66,7 +66,7 @@ public final class FolderLock implements Closeable {
      *
      * @throws IOException if the folder stays locked, or has a newer fencing token
      */
-    static FolderLock acquire(Path dir, long fence, long waitNs) throws IOException {
+    public static FolderLock acquire(Path dir, long fence, long waitNs) throws IOException {
         String lockedMessage =
                 dir.resolve(FILE) + " is locked: another coordinator is using this folder. Stop it first, or give the"
                         + " run another folder";
@@ -168,7 +168,7 @@ public final class FolderLock implements Closeable {
      * Throws if a newer scheduler's coordinator has taken over. This can happen on file systems whose locks do not span
      * machines.
      */
-    void checkNotFenced() throws IOException {
+    public void checkNotFenced() throws IOException {
         long newest = storedFence(channel);
         if (newest > fence) {
             throw new IOException(file + " has fencing number " + newest + ", this coordinator has " + fence

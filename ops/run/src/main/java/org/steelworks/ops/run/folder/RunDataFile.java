@@ -1,4 +1,4 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.folder;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.DataPlace;
@@ -23,7 +24,7 @@ import org.steelworks.data.shard.format.InvalidShard;
 /**
  * A run's {@code data.json}: its initial shards and all later data changes. A change is durable when the call returns.
  *
- * <p>A writer must hold the {@link FolderLock}. The writers are the thread of {@link RunFiles}, {@link #addToStopped}
+ * <p>A writer must hold the {@link FolderLock}. The writers are the thread of {@code RunFiles}, {@link #addToStopped}
  * and {@link #changeMixtureOfStopped}. Any thread may call {@link #ledger} and {@link #record}.
  */
 public final class RunDataFile {
@@ -44,7 +45,7 @@ public final class RunDataFile {
     }
 
     /** Reads the record in a run folder, or returns null if the run has none yet. */
-    public static DataRecord read(Path dir) throws IOException {
+    public static @Nullable DataRecord read(Path dir) throws IOException {
         Path file = dir.resolve(FILE);
         return Files.isRegularFile(file) ? DataRecordText.read(Files.readString(file), file) : null;
     }
@@ -100,7 +101,7 @@ public final class RunDataFile {
      *
      * @throws IOException if the data changed in the meantime, or the write fails
      */
-    void begin() throws IOException {
+    public void begin() throws IOException {
         DataRecord stored = read(dir);
         if (stored == null) {
             write(record);
@@ -111,7 +112,7 @@ public final class RunDataFile {
     }
 
     /** Stores added shards as a pending change, which {@link #schedulePending} later schedules for a step. */
-    void add(Addition addition) throws IOException {
+    public void add(Addition addition) throws IOException {
         String validationError = validationError(addition);
         if (validationError != null) {
             throw new InvalidShard(validationError);
@@ -125,7 +126,7 @@ public final class RunDataFile {
      * @param newWeights the weights by dataset index; omitted datasets keep their latest weights
      * @throws InvalidMixture if the weights are invalid for the run
      */
-    MixtureChange changeMixture(Map<Integer, Double> newWeights) throws IOException {
+    public MixtureChange changeMixture(Map<Integer, Double> newWeights) throws IOException {
         try {
             MixtureChange change = record.changeWeights(newWeights, initialWeights);
             String validationError = record.validationError(change, initialWeights, globalBatch);
@@ -152,7 +153,7 @@ public final class RunDataFile {
      * @param lastRecordedStep the last step in the step ledger
      * @return a description of the changes to the data ledger
      */
-    DataChangeSummary schedulePending(DataPlace earliest, long lastRecordedStep) throws IOException {
+    public DataChangeSummary schedulePending(DataPlace earliest, long lastRecordedStep) throws IOException {
         if (!record.hasPending()) {
             return new DataChangeSummary("", "");
         }

@@ -1,4 +1,4 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.trust;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.steelworks.core.device.Trust;
+import org.steelworks.ops.run.files.ReasonJson;
 
 /** The JSON form of a {@link Trust}, in the API and in the output of commands. */
 public final class TrustJson {

@@ -1,4 +1,4 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.recipe;
 
 import static org.steelworks.core.json.Mappers.JSON;
 
@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
@@ -24,6 +25,7 @@ import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.TemplateDefault;
 import org.steelworks.core.spec.SpecDigest.ChangeableValues;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /** Reads, compares and replaces the recipe recorded in a run folder. Blocks on disk I/O. */
 public final class FolderRecipe {
@@ -35,7 +37,7 @@ public final class FolderRecipe {
     private FolderRecipe() {}
 
     /** The text of {@code recipe.resolved.yaml}: the digest in its first line, then every key. */
-    static byte[] text(RunFolder folder) throws IOException {
+    public static byte[] text(RunFolder folder) throws IOException {
         String header = "# recipe digest " + folder.recipeDigest() + " of model, data and training settings";
         return withHeader(header, folder.resolvedRecipe(), folder.dir());
     }
@@ -134,13 +136,13 @@ public final class FolderRecipe {
      * @param resolved the text of the run's resolved recipe
      * @return an error message with a remedy, or null if the run may use the folder
      */
-    public static String mismatchError(Path dir, String resolved, RecipeReader recipes) throws IOException {
+    public static @Nullable String mismatchError(Path dir, String resolved, RecipeReader recipes) throws IOException {
         return mismatchError(dir, recorded(dir), resolved, recipes);
     }
 
     /** Compares the settings, using the newest chapter's thread count instead of the recorded recipe's. */
-    public static String mismatchError(Path dir, RunThreads threads, String resolved, RecipeReader recipes)
-            throws IOException {
+    public static @Nullable String mismatchError(
+            Path dir, @Nullable RunThreads threads, String resolved, RecipeReader recipes) throws IOException {
         String recorded = recorded(dir);
         return mismatchError(
                 dir,
@@ -149,7 +151,7 @@ public final class FolderRecipe {
                 recipes);
     }
 
-    private static String mismatchError(Path dir, String recorded, String resolved, RecipeReader recipes)
+    private static @Nullable String mismatchError(Path dir, String recorded, String resolved, RecipeReader recipes)
             throws IOException {
         long steps = steps(dir);
         FolderRule.FolderContents contents = new FolderRule.FolderContents(
@@ -179,7 +181,7 @@ public final class FolderRecipe {
     }
 
     /** The digest in the first line of a folder's recipe; null before the run has started. */
-    public static String digest(Path dir) throws IOException {
+    public static @Nullable String digest(Path dir) throws IOException {
         return digestIn(recorded(dir));
     }
 
@@ -225,7 +227,7 @@ public final class FolderRecipe {
     }
 
     /** The digest in the recorded recipe's first line, or null. */
-    private static String digestIn(String recorded) {
+    private static @Nullable String digestIn(String recorded) {
         Matcher first = DIGEST.matcher(header(recorded));
         return first.matches() ? first.group(1) : null;
     }

@@ -1,6 +1,8 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.recipe;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /**
  * Decides whether a run may use a folder. All steps and checkpoints in a folder must come from one recipe. With a
@@ -16,7 +18,8 @@ final class FolderRule {
      * @param checkpoints the number of published checkpoints
      * @param digest their recipe digest, or null if it is not recorded
      */
-    record FolderContents(String folder, String checkpointFolder, long steps, int checkpoints, String digest) {}
+    record FolderContents(
+            String folder, String checkpointFolder, long steps, int checkpoints, @Nullable String digest) {}
 
     private static final int SHOWN_DIGITS = 12;
 
@@ -28,7 +31,7 @@ final class FolderRule {
      * @param digest the run's recipe digest, or null to compare only the settings
      * @param differences the known differences between the two recipes' settings, one sentence each
      */
-    static String mismatchError(FolderContents contents, String digest, List<String> differences) {
+    static @Nullable String mismatchError(FolderContents contents, @Nullable String digest, List<String> differences) {
         if (contents.steps() == 0 && contents.checkpoints() == 0) {
             return null;
         }
@@ -52,7 +55,7 @@ final class FolderRule {
                 + contents.folder() + "/" + RunFolder.RECIPE;
     }
 
-    private static String abbreviate(String digest) {
+    private static String abbreviate(@Nullable String digest) {
         return digest == null ? "not recorded" : digest.substring(0, Math.min(SHOWN_DIGITS, digest.length()));
     }
 }

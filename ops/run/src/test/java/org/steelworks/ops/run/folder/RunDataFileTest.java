@@ -1,8 +1,8 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.folder;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.steelworks.ops.run.files.DataFiles.addition;
+import static org.steelworks.ops.run.folder.DataFiles.addition;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.folder;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,7 +62,7 @@ public record RunFolder(
                     spec.fork() == null ? 0 : spec.fork().step());
         }
 
-        boolean isPermanent(long step) {
+        public boolean isPermanent(long step) {
             return step == forkStep || (keepEvery > 0 && step % keepEvery == 0);
         }
     }

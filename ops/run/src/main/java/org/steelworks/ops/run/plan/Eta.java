@@ -1,4 +1,4 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.plan;
 
 /**
  * Estimates the remaining time from the mean step duration. The mean is arithmetic for the first ten steps and

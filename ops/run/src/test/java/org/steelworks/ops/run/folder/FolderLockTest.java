@@ -1,4 +1,4 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.folder;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,4 +1,4 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.folder;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -10,20 +10,20 @@ import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.growth.ListedShard;
 
 /** Creates {@link RunDataFile} fixtures for tests that never open the shards. */
-final class DataFiles {
+public final class DataFiles {
     private DataFiles() {}
 
     /** A run with one set, which holds shard {@code a} of 20 blocks, and a global batch of 8. */
-    static RunDataFile singleSet(Path dir) {
+    public static RunDataFile singleSet(Path dir) {
         return open(dir, new DataRecord(List.of(List.of(shard('a', 20))), List.of()));
     }
 
     /** Like {@link #singleSet}, plus a second set with half the weight. */
-    static RunDataFile mixture(Path dir) {
+    public static RunDataFile mixture(Path dir) {
         return open(dir, new DataRecord(List.of(List.of(shard('a', 20)), List.of(shard('b', 6))), List.of()));
     }
 
-    static RunDataFile open(Path dir, DataRecord record) {
+    public static RunDataFile open(Path dir, DataRecord record) {
         try {
             return RunDataFile.of(dir, record.first().size() == 1 ? List.of(1.0) : List.of(1.0, 0.5), 8, record);
         } catch (IOException e) {
@@ -31,13 +31,13 @@ final class DataFiles {
         }
     }
 
-    static ListedShard shard(char digit, long blocks) {
+    public static ListedShard shard(char digit, long blocks) {
         return new ListedShard(
                 "shards/" + digit + ".bin",
                 new ShardEntry(Character.toString(digit).repeat(64), blocks));
     }
 
-    static Addition addition(char digit, long blocks) {
+    public static Addition addition(char digit, long blocks) {
         return new Addition(0, List.of("/shards/" + digit), List.of(shard(digit, blocks)), null);
     }
 }

@@ -1,14 +1,18 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.run.start;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RunInputCopies;
+import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.FolderRecipe;
+import org.steelworks.ops.run.recipe.RunRecipes;
 
 /**
  * Copies a run's tokenizer into the run folder at the start, so that it moves with the folder. For a run without a
@@ -30,7 +34,7 @@ public final class RunTokenizer {
     private RunTokenizer() {}
 
     /** Copies the recipe's tokenizer, unless the run has no tokenizer or already has a copy. */
-    static void ensureCopied(RunFolder run) throws IOException {
+    public static void ensureCopied(RunFolder run) throws IOException {
         Path dir = run.dir();
         if (run.tokenizerDigest() == null) {
             return;
@@ -99,7 +103,7 @@ public final class RunTokenizer {
     }
 
     /** Returns the recipe's tokenizer path, or null if this build cannot read the recipe. */
-    private static String tokenizerPath(String recipe, Path dir) {
+    private static @Nullable String tokenizerPath(String recipe, Path dir) {
         try {
             return RunRecipes.reader().tokenizer(recipe, RunFolder.RECIPE, dir);
         } catch (RecipeException e) {
