@@ -8,7 +8,7 @@ public final class NewChapterOption {
             names = "--new-chapter",
             description = "Resume even if a different CPU, thread count or build changes the numerical results. The run"
                     + " then starts a new chapter (a range of steps with the same numerics) at its newest"
-                    + " checkpoint. A DPO or GRPO run of an earlier release moves to the faster arithmetic of this one."
+                    + " checkpoint. A DPO or GRPO run of 0.1.0-SNAPSHOT moves to a faster arithmetic."
                     + " Has no effect if nothing differs.")
     private boolean requested;
 
