@@ -4,6 +4,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.format.BaseModel;
 import org.steelworks.core.id.RunId;
@@ -35,7 +36,7 @@ public record RunFolder(
         Path checkpoints,
         String resolvedRecipe,
         String recipeDigest,
-        String tokenizerDigest,
+        @Nullable String tokenizerDigest,
         ModelSpec model,
         RunDataFile data,
         FeedPlan feed,
@@ -43,9 +44,9 @@ public record RunFolder(
         Retention retention,
         long fence,
         RunTraits traits,
-        BaseModel base,
+        @Nullable BaseModel base,
         OptimizerName optimizer,
-        ModelSpec teacher) {
+        @Nullable ModelSpec teacher) {
     /**
      * The checkpoint retention policy.
      *

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.generation.DataPlace;
@@ -17,6 +18,7 @@ import org.steelworks.core.ledger.WeightChange;
 import org.steelworks.core.run.RunStorage.DataChangeSummary;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.DataChange;
+import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.growth.InvalidMixture;
 import org.steelworks.data.shard.format.InvalidShard;
 
@@ -33,7 +35,7 @@ class RunDataFileTest {
                 .as("pending shards are not used for training")
                 .isEqualTo(20);
 
-        RunDataFile reopened = DataFiles.open(dir, RunDataFile.read(dir));
+        RunDataFile reopened = DataFiles.open(dir, stored());
         reopened.begin();
         assertThat(reopened.record().hasPending()).isTrue();
         DataChangeSummary summary = reopened.schedulePending(new DataPlace(2, 7), 0);
@@ -43,7 +45,7 @@ class RunDataFileTest {
                         "from step 3 on: segment 1 begins at sample 16: 4 new blocks permuted together with 4"
                                 + " blocks not trained yet",
                         ""));
-        RunDataFile reopenedAgain = DataFiles.open(dir, RunDataFile.read(dir));
+        RunDataFile reopenedAgain = DataFiles.open(dir, stored());
         assertThat(reopenedAgain.ledger()).isEqualTo(reopened.ledger());
         assertThat(reopenedAgain.record().place()).isEqualTo(new DataPlace(2, 7));
         assertThat(reopenedAgain.record().hasPending()).isFalse();
@@ -99,7 +101,7 @@ class RunDataFileTest {
                 .as("pending weights do not change the ledger")
                 .isEqualTo(initialLedger);
 
-        RunDataFile reopened = DataFiles.open(dir, RunDataFile.read(dir));
+        RunDataFile reopened = DataFiles.open(dir, stored());
         reopened.begin();
         assertThat(reopened.changeMixture(Map.of(0, 0.0)).weights())
                 .as("set 1 keeps its pending weight")
@@ -114,7 +116,7 @@ class RunDataFileTest {
                         "from step 4 on: sets are drawn as 1 : 2 from sample 24 of the run on; sets are drawn as 0 : 1"
                                 + " from sample 24 of the run on"));
         assertThat(reopened.ledger().changes()).containsExactly(new WeightChange(24, List.of(0L, 1L)));
-        RunDataFile reopenedAgain = DataFiles.open(dir, RunDataFile.read(dir));
+        RunDataFile reopenedAgain = DataFiles.open(dir, stored());
         assertThat(reopenedAgain.record()).isEqualTo(reopened.record());
         assertThat(reopenedAgain.ledger()).isEqualTo(reopened.ledger());
         assertThat(reopenedAgain.ledger().usedBefore(24).toCanonicalJson()).isEqualTo(initialLedger);
@@ -155,7 +157,7 @@ class RunDataFileTest {
         assertThat(DataFiles.mixture(dir).changeMixtureOfStopped(Map.of(0, 0.0)).weights())
                 .as("includes changes written by other instances")
                 .containsExactly(0.0, 3.0);
-        assertThat(RunDataFile.read(dir).changes())
+        assertThat(stored().changes())
                 .extracting(change -> change.getClass().getSimpleName())
                 .containsExactly("MixtureChange", "Addition", "MixtureChange");
         try (FolderLock lock = FolderLock.acquire(dir, 1, 0)) {
@@ -182,7 +184,7 @@ class RunDataFileTest {
         }
         assertThat(RunDataFile.read(dir)).isNull();
         DataFiles.singleSet(dir).addToStopped(addition('b', 4));
-        assertThat(RunDataFile.read(dir).hasPending()).isTrue();
+        assertThat(stored().hasPending()).isTrue();
         assertThat(Files.readString(dir.resolve(FolderLock.FILE)))
                 .as("the fencing number stays")
                 .startsWith("0000");
@@ -213,5 +215,9 @@ class RunDataFileTest {
                 .isInstanceOf(InvalidShard.class)
                 .hasMessageContaining(file.toString())
                 .hasMessageContaining(message);
+    }
+
+    private DataRecord stored() throws IOException {
+        return Objects.requireNonNull(RunDataFile.read(dir));
     }
 }
