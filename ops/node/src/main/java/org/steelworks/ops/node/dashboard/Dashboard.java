@@ -40,6 +40,7 @@ import org.steelworks.ops.node.http.Responses;
 import org.steelworks.ops.node.http.Role;
 import org.steelworks.ops.node.http.Router;
 import org.steelworks.ops.node.http.RunCurves;
+import org.steelworks.ops.node.http.ShownRecipe;
 import org.steelworks.ops.node.http.Tokens;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.ClusterStateSource;

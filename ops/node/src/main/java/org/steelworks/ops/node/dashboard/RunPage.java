@@ -13,6 +13,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.admin.support.Redaction;
 import org.steelworks.ops.node.http.Problem;
+import org.steelworks.ops.node.http.ShownRecipe;
 import org.steelworks.ops.node.metrics.OperatorCounts;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.RunEvent;

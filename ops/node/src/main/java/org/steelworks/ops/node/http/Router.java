@@ -244,7 +244,7 @@ public final class Router {
     }
 
     /** Describes the failure of a request. An unexpected one has status 500, and the caller must log it. */
-    public static Problem problem(Throwable cause) {
+    static Problem problem(Throwable cause) {
         if (cause instanceof ProblemException problemException) {
             return problemException.problem();
         }

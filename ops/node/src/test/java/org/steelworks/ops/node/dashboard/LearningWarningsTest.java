@@ -14,6 +14,7 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.testkit.TestModels;
+import org.steelworks.ops.node.http.ShownRecipe;
 import org.steelworks.ops.node.status.SampleCluster;
 import org.steelworks.ops.run.curves.SampleSteps;
 import org.steelworks.ops.run.curves.StepMetrics;

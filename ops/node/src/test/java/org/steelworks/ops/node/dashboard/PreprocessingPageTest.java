@@ -11,6 +11,7 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.ops.node.http.ShownRecipe;
 import org.steelworks.ops.node.metrics.OperatorCounts;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.RunEvent;

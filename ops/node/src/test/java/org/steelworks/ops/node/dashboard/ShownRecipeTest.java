@@ -15,6 +15,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeProblem;
 import org.steelworks.ops.node.http.ErrorCode;
+import org.steelworks.ops.node.http.ShownRecipe;
 import org.steelworks.ops.node.status.SampleCluster;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.files.Completions;

@@ -17,6 +17,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.node.http.RunCurves;
+import org.steelworks.ops.node.http.ShownRecipe;
 import org.steelworks.ops.node.status.SampleCluster;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.run.curves.StepMetrics;

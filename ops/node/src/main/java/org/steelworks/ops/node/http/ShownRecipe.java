@@ -1,4 +1,4 @@
-package org.steelworks.ops.node.dashboard;
+package org.steelworks.ops.node.http;
 
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
@@ -10,9 +10,6 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.recipe.RecipeException;
-import org.steelworks.ops.node.http.ErrorCode;
-import org.steelworks.ops.node.http.Problem;
-import org.steelworks.ops.node.http.Router;
 
 /**
  * A job's recipe as its page shows it.
@@ -21,19 +18,19 @@ import org.steelworks.ops.node.http.Router;
  * @param problem why it cannot be read
  * @param requestId the id under which the node's log has details of an unexpected failure
  */
-record ShownRecipe(Map<String, String> values, @Nullable Problem problem, @Nullable String requestId) {
+public record ShownRecipe(Map<String, String> values, @Nullable Problem problem, @Nullable String requestId) {
     private static final Logger LOG = LoggerFactory.getLogger(ShownRecipe.class);
     private static final long TIMEOUT_S = 2;
     private static final int NOT_FOUND = 404;
     private static final int INTERNAL_ERROR = 500;
     private static final int UNAVAILABLE = 503;
 
-    static ShownRecipe of(Map<String, String> values) {
+    public static ShownRecipe of(Map<String, String> values) {
         return new ShownRecipe(values, null, null);
     }
 
     /** Never fails and waits only briefly, because a page must also load while no scheduler answers. */
-    static CompletionStage<ShownRecipe> await(
+    public static CompletionStage<ShownRecipe> await(
             CompletionStage<Map<String, String>> values, JobId job, String requestId) {
         return values.toCompletableFuture()
                 .thenApply(ShownRecipe::of)
