@@ -144,10 +144,15 @@ final class Subcommands {
         String commandName = name(arguments);
         Class<?> commandClass = CLASSES.get(commandName);
         if (commandClass != null && !DESCRIBE_OTHERS.contains(commandClass)) {
-            line.addSubcommand(commandName, commandClass);
+            add(line, commandName, commandClass);
         } else {
-            CLASSES.forEach(line::addSubcommand);
+            CLASSES.forEach((name, each) -> add(line, name, each));
         }
+    }
+
+    /** picocli applies a command's model transformer only if the caller creates its command line. */
+    private static void add(CommandLine line, String name, Class<?> commandClass) {
+        line.addSubcommand(name, new CommandLine(commandClass, line.getFactory()));
     }
 
     /** Whether the command preprocesses or converts text in this process. */

@@ -61,8 +61,8 @@ import picocli.CommandLine.Spec;
                     + " continued pretraining, --reward to GRPO, and --teacher to distillation."
                     + " DIR gets recipe.yaml with every choice, the run,"
                     + " and the exported model. With --cluster, the recipe is submitted instead."
-                    + " Without that option, this machine trains, even if STEEL_CLUSTER is set."
         },
+        modelTransformer = SharedOptionHelp.class,
         mixinStandardHelpOptions = true)
 public final class FinetuneCommand implements Callable<Integer> {
     private static final List<String> CLUSTER_OPTIONS = List.of("--cluster", "--token-file", "--ca");

@@ -53,6 +53,19 @@ class FinetuneCommandTest {
     }
 
     @Test
+    void shouldDescribeItsOwnDefaultsForOptionsThatOtherCommandsShare() {
+        assertThat(help("finetune"))
+                .contains("(default: train on this machine", "(default: chosen from the hardware and the data)")
+                .doesNotContain("127.0.0.1:7600", "the recipe's maximum");
+        assertThat(help("train")).contains("the recipe's maximum");
+        assertThat(help("submit")).contains("127.0.0.1:7600");
+    }
+
+    private static String help(String command) {
+        return CliRun.of(command, "--help").out().replaceAll("\\s+", " ");
+    }
+
+    @Test
     void shouldRefuseFewerThanTenExamples() throws IOException {
         assertRefused(finetune(9, "Say #,#"), "the data has 9 examples");
     }
