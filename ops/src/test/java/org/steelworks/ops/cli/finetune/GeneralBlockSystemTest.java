@@ -151,6 +151,18 @@ class GeneralBlockSystemTest {
         Steel.ok("export", adapted, "--out", merged);
         assertThat(generate(merged)).isNotEmpty().isEqualTo(generate(adapted));
         assertServesAsItGenerates(merged);
+        assertAdaptsInFourBits(adapted);
+    }
+
+    private void assertAdaptsInFourBits(Path unquantized) throws IOException {
+        Path run = folder.resolve("qlora");
+        Steel.ok("train", folder.resolve("sft.yaml"), "--set", "lora.base=nf4", "--dir", run, "--workers", 1);
+        // An adapter starts at zero, so only the base's rounding changes the first loss.
+        assertThat(Steel.metric(run, 1, "loss")).isNotEqualTo(Steel.metric(unquantized, 1, "loss"));
+        assertLearns(run);
+        Path merged = folder.resolve("qlora-merged");
+        Steel.ok("export", run, "--out", merged);
+        assertThat(generate(merged)).isNotEmpty().isEqualTo(generate(run));
     }
 
     /** The second request continues from the cached prefix of the first. */
