@@ -64,7 +64,7 @@ final class GpuStep {
     private static final int MACHINE_GPUS = 8;
 
     /** The calls whose fastest gives the host's time. */
-    private static final int TIMED_CALLS = 5;
+    private static final int TIMED_CALLS = 4;
 
     /** No further call is timed after this long. */
     private static final long TIMING_NS = 20_000_000_000L;
@@ -263,8 +263,10 @@ final class GpuStep {
         };
     }
 
-    /** Times some work on the host, and then counts it. The first call also allocates memory and prepares kernels. */
+    /** Times some work on the host, and then counts it. */
     private static Map<String, Object> count(Runnable timed, Runnable counted, LongSupplier clockNs) {
+        // The first call loads the weights and prepares kernels, which can take longer than all of TIMING_NS.
+        timed.run();
         double seconds = Double.POSITIVE_INFINITY;
         long endNs = System.nanoTime() + TIMING_NS;
         for (int call = 0; call < TIMED_CALLS && System.nanoTime() < endNs; call++) {
