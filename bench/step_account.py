@@ -33,7 +33,9 @@ WORKER_ENVIRONMENT = {
 
 def bare_kernels(options: argparse.Namespace, threads: int) -> dict[str, float]:
     environment = WORKER_ENVIRONMENT | {"OMP_NUM_THREADS": threads, "MKL_NUM_THREADS": threads}
-    opens = [f"--add-opens=java.base/{name}=ALL-UNNAMED" for name in ("jdk.internal.misc", "java.nio", "sun.nio.ch")]
+    # Without jdk.internal.module, the update uses scalar loops instead of a worker's vector loops.
+    packages = ("jdk.internal.misc", "jdk.internal.module", "java.nio", "sun.nio.ch")
+    opens = [f"--add-opens=java.base/{name}=ALL-UNNAMED" for name in packages]
     java = ["java", "-XX:+UseSerialGC", *opens, "-cp", class_path(options.steel.parent), BENCH / "BareStep.java"]
     sizes = [threads, options.seq, options.micro, options.steps + 1]
     output = run("env", *(f"{name}={value}" for name, value in environment.items()), *java, *sizes)
