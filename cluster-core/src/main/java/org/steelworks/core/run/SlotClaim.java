@@ -62,7 +62,17 @@ public final class SlotClaim {
         setup = requested.setup();
         coordinator = requested.coordinator();
         orphaned = false;
-        coordinator.tell(new SlotProtocol.Claimed(worker, gpu.get(), slot));
+        confirm(requested);
+    }
+
+    /**
+     * Answers a claim if it comes from the slot's own coordinator. A slot that takes no claims must do this too. Its first
+     * answer may have been lost, and the run cannot save the state of a worker whose GPU it does not know.
+     */
+    public void confirm(SlotProtocol.Claim requested) {
+        if (requested.coordinator().equals(coordinator)) {
+            coordinator.tell(new SlotProtocol.Claimed(worker, gpu.get(), slot));
+        }
     }
 
     /** Takes over the claim of the slot's previous actor. No coordinator is known until the run claims the slot again. */

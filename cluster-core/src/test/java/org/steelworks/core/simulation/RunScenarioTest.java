@@ -53,6 +53,26 @@ class RunScenarioTest {
         });
     }
 
+    /** The new coordinator admits a worker only when it knows its GPU, so it has to repeat its claim. */
+    @Test
+    void shouldSaveTheStateOfADrainedWorkerWhoseAnswerToTheClaimWasLost() {
+        Scenario.runOnGpus(2, scenario -> {
+            SimJob job = scenario.submit(2, 20, recipe -> recipe.replicas = 1);
+            SimSlot slot = scenario.slot(1);
+            scenario.awaitSteps(job, 3);
+            slot.losesAnswerToClaim = true;
+            job.ifLaunched(SimLauncher.Launch::crash);
+            scenario.await("the lost answer", () -> !slot.losesAnswerToClaim);
+
+            slot.setDrained(true);
+            scenario.awaitMembers(job, 0);
+
+            assertThat(job.newestCheckpoint()).isGreaterThanOrEqualTo(3);
+            scenario.finish();
+            assertThat(scenario.view(job).lostSteps()).isZero();
+        });
+    }
+
     @Test
     void shouldSaveAStopBelowACheckpointThatARollbackDropped() {
         Scenario.run(3, scenario -> {

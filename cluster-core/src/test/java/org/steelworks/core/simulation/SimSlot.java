@@ -223,12 +223,13 @@ public final class SimSlot {
     }
 
     private void onClaim(SlotProtocol.Claim sent, SimRunFiles sender) {
-        if (!isInService()) {
-            return;
-        }
         ActorRef<SlotProtocol.FromSlot> coordinator = coordinators.computeIfAbsent(
                 sender, key -> SimRef.on("control", "coordinator", reply -> send(sent.coordinator(), reply)));
         SlotProtocol.Claim request = new SlotProtocol.Claim(sent.setup(), coordinator);
+        if (!isInService()) {
+            claim.confirm(request);
+            return;
+        }
         SlotClaim.Decision decision = claim.decide(request, world.now());
         if (decision == SlotClaim.Decision.BUSY) {
             claim.refuse(request);

@@ -218,7 +218,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             return;
         }
         boolean available = isInService() && hasDevice() && !process.hasFailed();
-        if (available || !(message instanceof SlotProtocol.Claim)) {
+        if (!available && message instanceof SlotProtocol.Claim request) {
+            claim.confirm(request);
+        } else {
             run.onToSlot(message);
         }
     }

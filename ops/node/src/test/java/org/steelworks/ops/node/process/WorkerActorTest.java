@@ -19,6 +19,7 @@ import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
@@ -302,8 +303,8 @@ class WorkerActorTest {
         WorkerProtocol.ToWorker last = process.fishForMessage(
                         DEADLINE,
                         message -> message instanceof WorkerProtocol.Leave
-                                ? org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes.complete()
-                                : org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes.continueAndIgnore())
+                                ? FishingOutcomes.complete()
+                                : FishingOutcomes.continueAndIgnore())
                 .get(0);
         assertThat(last).isEqualTo(new WorkerProtocol.Leave(new RunId("run-1"), "the run has ended"));
         claim("run-2", other);
@@ -385,6 +386,28 @@ class WorkerActorTest {
     }
 
     @Test
+    void shouldAnswerOnlyItsOwnCoordinatorWhileItDrains() {
+        startSupervisor();
+        simulateWorkerUp();
+        claim("run-1", coordinator);
+        coordinator.expectMessageClass(SlotProtocol.Claimed.class, DEADLINE);
+        awaitReply(WorkerControl.drain(kit.system(), "node-1", true));
+        coordinator.expectMessageClass(SlotProtocol.Leaving.class, DEADLINE);
+        TestProbe<SlotProtocol.FromSlot> other = kit.createTestProbe();
+
+        claim("run-2", other);
+        claim("run-1", other);
+        claim("run-1", coordinator);
+
+        coordinator.fishForMessage(
+                DEADLINE,
+                message -> message instanceof SlotProtocol.Claimed
+                        ? FishingOutcomes.complete()
+                        : FishingOutcomes.continueAndIgnore());
+        other.expectNoMessage();
+    }
+
+    @Test
     void shouldStayDrainedAcrossNodeRestarts() {
         startSupervisor();
         simulateWorkerUp();
@@ -407,8 +430,8 @@ class WorkerActorTest {
         process.fishForMessage(
                 DEADLINE,
                 message -> message instanceof WorkerProtocol.Leave
-                        ? org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes.complete()
-                        : org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes.continueAndIgnore());
+                        ? FishingOutcomes.complete()
+                        : FishingOutcomes.continueAndIgnore());
         await().atMost(DEADLINE).until(() -> registeredSlots().isEmpty());
         kit.stop(supervisor, DEADLINE);
         retainedWorkers.close();
