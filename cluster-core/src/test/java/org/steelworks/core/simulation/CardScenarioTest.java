@@ -6,6 +6,7 @@ import static org.steelworks.core.simulation.SimWorld.MS;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.job.JobEvent;
+import org.steelworks.core.job.JobState;
 import org.steelworks.core.run.machine.AuditSettings;
 
 /** Scenarios in which a wrong GPU moves to another worker, or is replaced. */
@@ -96,6 +97,34 @@ class CardScenarioTest {
 
             assertThat(scenario.view(spoiled).trust().devices())
                     .containsExactly(slot.card().uuid());
+        });
+    }
+
+    /** The journal names only the worker, so the run cannot know that a healthy card computed those steps. */
+    @Test
+    void shouldRepeatUnrecordedStepsOfAWorkerThatOnceHadAWrongCard() {
+        Scenario.runOnGpus(3, scenario -> {
+            SimWorld world = scenario.world;
+            world.sharedDevice.isAttended = false;
+            world.sharedDevice.turnWrong(scenario.slot(0));
+            SimJob audited = scenario.submitAudited(3, 4);
+            scenario.awaitState(audited, JobState.SUCCEEDED);
+            world.cards.swap(scenario.slot(0), scenario.slot(1));
+            scenario.await("the exclusion of the card", scenario.slot(1)::isExcluded);
+            scenario.serveOnly(0);
+
+            SimJob job = scenario.submit(1, 20);
+            scenario.await("the open folder", () -> job.files != null && job.files.isOpen());
+            world.diskFull = true;
+            scenario.awaitSteps(job, 3);
+            world.control.kill();
+            world.diskFull = false;
+            scenario.finish();
+
+            assertThat(job.devices.wasTouched()).isFalse();
+            assertThat(job.rollbacks).isOne();
+            assertThat(scenario.view(job).state()).isEqualTo(JobState.SUCCEEDED);
+            assertThat(scenario.view(job).isDoubtful()).isFalse();
         });
     }
 

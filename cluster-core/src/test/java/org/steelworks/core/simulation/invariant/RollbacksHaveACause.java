@@ -6,6 +6,9 @@ import org.steelworks.core.simulation.SimJob;
 final class RollbacksHaveACause implements Invariant {
     @Override
     public void onRollback(SimJob job, long trustedStep) {
+        if (job.world.sharedDevice.isUntraceableIn(job)) {
+            return;
+        }
         require(
                 job.corrupted || job.devices.nanSlot >= 0,
                 () -> job.id + " doubts its state although nothing is wrong with it");
