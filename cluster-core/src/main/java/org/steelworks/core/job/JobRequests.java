@@ -250,7 +250,7 @@ final class JobRequests {
         }
     }
 
-    /** Restarts a starting run that was scaled below its minimum number of workers, for which it would wait forever. */
+    /** Restarts a starting run that was scaled below its minimum number of workers, so that it has the new minimum. */
     private void restartIfScaledBelowMinimum(JobId id) {
         Job job = table.find(id);
         RunSlot slot = runs.find(id);

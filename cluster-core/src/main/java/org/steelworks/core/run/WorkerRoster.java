@@ -141,6 +141,7 @@ final class WorkerRoster {
         Optional<Member> straggler = machine.balance().replaceable().filter(machine::isRegistered);
         borrowsVoter = wantsVoter();
         int slotLimit = straggler.isPresent() || borrowsVoter ? maxWorkers + 1 : maxWorkers;
+        machine.onGranted(maxWorkers);
         machine.limitMembers(straggler.isPresent() ? maxWorkers : Integer.MAX_VALUE);
         if (straggler.isPresent() && slots.memberCount() > maxWorkers && joins.isEmpty()) {
             machine.departures().onLeaving(straggler.get(), ReasonCode.STRAGGLER_REPLACED.of(), now);

@@ -1,6 +1,7 @@
 package org.steelworks.core.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.steelworks.core.simulation.SimWorld.MS;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -9,6 +10,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobEvent;
 import org.steelworks.core.job.JobState;
+import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.schedule.Policy;
 
 /** Scenarios in which users share the cluster and change their jobs. */
@@ -62,6 +64,29 @@ class SchedulerScenarioTest {
             assertThat(launches(scenario)).containsExactly(low.id, middle.id, high.id, low.id);
             assertThat(scenario.view(low).lostSteps()).isZero();
         });
+    }
+
+    /** The two runs would wait for each other forever if each insisted on its minimum. */
+    @Test
+    void shouldTrainBelowTheMinimumIfWorkersAreLostBeforeTheFirstStep() {
+        Scenario.run(4, scenario -> {
+            scenario.slot(1).killFor(30_000 * MS);
+            scenario.slot(3).killFor(30_000 * MS);
+            SimJob first = submitAndAwaitOneOfTwoWorkers(scenario);
+            SimJob second = submitAndAwaitOneOfTwoWorkers(scenario);
+
+            scenario.serveOnly(0, 2);
+
+            scenario.awaitState(first, JobState.SUCCEEDED);
+            scenario.awaitState(second, JobState.SUCCEEDED);
+        });
+    }
+
+    private static SimJob submitAndAwaitOneOfTwoWorkers(Scenario scenario) {
+        SimJob job = scenario.submit(2, 4);
+        scenario.await(
+                "a worker", () -> job.events.ofType(RunNotice.Type.JOINED).size() == 1);
+        return job;
     }
 
     @Test

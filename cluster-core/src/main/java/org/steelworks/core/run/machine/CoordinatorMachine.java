@@ -130,6 +130,11 @@ public final class CoordinatorMachine {
         run.workers.limitMembers(limit);
     }
 
+    /** Takes the number of workers that the run may claim. */
+    public void onGranted(int workers) {
+        run.workers.onGranted(workers);
+    }
+
     /**
      * Handles a durable data change. It takes effect with the next generation, which is formed now if the run is
      * training.

@@ -48,6 +48,7 @@ final class Membership {
     private boolean knowsTransfers;
 
     private int memberLimit = Integer.MAX_VALUE;
+    private int grantedWorkers = Integer.MAX_VALUE;
 
     private long changes;
 
@@ -103,17 +104,22 @@ final class Membership {
         memberLimit = limit;
     }
 
+    void onGranted(int workers) {
+        grantedWorkers = workers;
+    }
+
     /** Whether the generation is below its maximum size and a spare worker is registered. */
     boolean canGrow() {
         return generations.size() < maxMembers() && registered.size() > generations.size();
     }
 
-    /** Whether enough workers have registered to form a generation. Only the first generation needs more than one. */
+    /**
+     * Whether enough workers have registered to form a generation. Only the first generation needs more than one. It never
+     * needs more than the run may claim, which is below its minimum if the cluster has lost workers.
+     */
     boolean hasEnoughWorkers() {
-        return registered.size()
-                >= (generations.plan() == null
-                        ? Math.max(1, Math.min(settings.minWorkers(), settings.leaves()) - audits.faultyCount())
-                        : 1);
+        int minimum = Math.min(settings.minWorkers(), settings.leaves()) - audits.faultyCount();
+        return registered.size() >= (generations.plan() == null ? Math.max(1, Math.min(minimum, grantedWorkers)) : 1);
     }
 
     boolean isAnyWorking() {
