@@ -230,11 +230,12 @@ public final class CoordinatorMachine {
     }
 
     /**
-     * Returns the workers that may hold unsaved steps: the missing ones and those of the newest generation. Empty if no
-     * member is missing or every recorded step is in a checkpoint.
+     * Returns the workers that may hold unsaved steps: the missing ones and those of the newest generation. Empty if every
+     * recorded step is in a checkpoint. Also empty if no member is missing, unless a restarted coordinator has yet to ask
+     * the members for their state.
      */
     public Set<WorkerId> possibleHolders() {
-        return run.workers.possibleHolders();
+        return run.workers.possibleHolders(run.takeover.isRecovering());
     }
 
     /** Stops waiting for a worker that serves another run, because it has dropped this run's state. */
@@ -242,7 +243,7 @@ public final class CoordinatorMachine {
         run.workers.missing().resolve(worker);
     }
 
-    /** Whether members with unsaved steps are missing, and no generation has shown that the run can do without them. */
+    /** Whether the run has {@link #possibleHolders}, and no generation has shown that it can do without them. */
     public boolean isLookingForState() {
         return (run.phase() == Phase.WAITING || run.phase() == Phase.STOPPING)
                 && !possibleHolders().isEmpty();

@@ -113,6 +113,10 @@ public final class CoordinatorRecovery {
         return !recovering || run.workers.allMembersRegistered() || waitedNs >= REREGISTRATION_GRACE_NS;
     }
 
+    boolean isRecovering() {
+        return recovering;
+    }
+
     /** Ends recovery. Called when the run leaves the phase WAITING. */
     void complete() {
         recovering = false;

@@ -382,9 +382,10 @@ final class Membership {
         }
     }
 
-    Set<WorkerId> possibleHolders() {
+    /** @param recovering whether a restarted coordinator has yet to ask the registered members for their state */
+    Set<WorkerId> possibleHolders(boolean recovering) {
         if (generations.plan() == null
-                || missing.isEmpty()
+                || (missing.isEmpty() && !(recovering && registered.stream().anyMatch(generations::includes)))
                 || history.lastAcceptedStep() <= history.lastCheckpointStep()) {
             return Set.of();
         }

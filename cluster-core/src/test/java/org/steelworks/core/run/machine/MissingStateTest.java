@@ -230,6 +230,33 @@ class MissingStateTest extends RecoveryFixture {
     }
 
     @Test
+    void shouldKeepTheLastMemberAfterARestartUntilItHasReportedItsState() {
+        restartCoordinator(recipe().buckets(10, 10).replicas(1), 6, 4);
+        machine.onTaken(B.worker());
+        assertThat(machine.possibleHolders()).contains(A.worker());
+        reattach(A);
+
+        machine.departures().onLeaving(A, ReasonCode.SCALED_DOWN.of(), nowNs);
+
+        assertThat(effects.all(Release.class)).isEmpty();
+        assertThat(machine.possibleHolders()).contains(A.worker());
+        tickAfter(2 * SECOND);
+        assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
+        assertThat(machine.isLookingForState()).isFalse();
+    }
+
+    @Test
+    void shouldNotLookForStateAfterARestartIfEveryMemberServesAnotherRun() {
+        restartCoordinator(recipe().buckets(10, 10).replicas(1), 6, 4);
+
+        machine.onTaken(A.worker());
+        machine.onTaken(B.worker());
+        register(C);
+
+        assertThat(machine.isLookingForState()).isFalse();
+    }
+
+    @Test
     void shouldNotCarryAFinishedWaitOverToTheNextLoss() {
         awaitB();
         machine.onTaken(B.worker());
