@@ -107,7 +107,7 @@ final class SchedulerFixture implements AutoCloseable {
 
     @Override
     public void close() {
-        kit.shutdownTestKit();
+        ActorKits.shutDown(kit);
     }
 
     /** Returns a run that forwards its commands, except the lists of slots. */
