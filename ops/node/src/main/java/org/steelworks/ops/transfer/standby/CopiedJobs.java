@@ -37,7 +37,7 @@ public record CopiedJobs(Path dir, String node, FactFolder facts) implements Wit
         }
         // The node that deleted the job has already dealt with its own folder.
         if (deletesFolder(job) && !job.deletion().node().equals(node) && Files.exists(job.dir())) {
-            try (FolderLock lock = FolderLock.acquireUnfenced(job.dir(), FolderCopy.LOCK_WAIT_NS)) {
+            try (FolderLock lock = FolderLock.acquireForCopy(job.dir(), FolderCopy.LOCK_WAIT_NS)) {
                 FolderDeletion.deleteExcept(job.dir(), job.deletion().kept());
             }
         }

@@ -176,7 +176,7 @@ record FolderCopy(Path dir, Source source) {
     }
 
     private FolderLock lock(String run) throws IOException {
-        return FolderLock.acquireUnfenced(Disk.createFolders(dir.resolve(run)), LOCK_WAIT_NS);
+        return FolderLock.acquireForCopy(Disk.createFolders(dir.resolve(run)), LOCK_WAIT_NS);
     }
 
     private List<FileFacts> listAllFiles(String run, boolean subfolders) throws IOException {

@@ -215,7 +215,10 @@ class FolderCopyTest {
         write("ledger.jsonl", bytes(50, 1));
         Files.createDirectories(ours.resolve(RUN));
         try (FolderLock lock = FolderLock.acquireUnfenced(ours.resolve(RUN))) {
-            assertThatThrownBy(() -> copy.copyTopLevelFiles(RUN)).isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> copy.copyTopLevelFiles(RUN))
+                    .isInstanceOf(IOException.class)
+                    .hasMessageContaining("another copy")
+                    .hasMessageNotContaining("stop it");
             assertThat(files(ours)).isEmpty();
         }
     }

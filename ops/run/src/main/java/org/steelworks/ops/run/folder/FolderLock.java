@@ -90,14 +90,16 @@ public final class FolderLock implements Closeable {
      * @throws IOException if a coordinator is using the folder
      */
     public static FolderLock acquireUnfenced(Path dir) throws IOException {
-        return acquireUnfenced(dir, 0);
-    }
-
-    /** Like {@link #acquireUnfenced(Path)}, but waits up to {@code waitNs} for the lock. */
-    public static FolderLock acquireUnfenced(Path dir, long waitNs) throws IOException {
         String lockedMessage =
                 dir + " has a run that is active or starting: use its cluster (steel data add ID, steel data mix"
                         + " ID), or stop it first";
+        return open(dir, Long.MAX_VALUE, 0, lockedMessage);
+    }
+
+    /** Locks a control node's copy of a run folder, and waits up to {@code waitNs}. Leaves the fencing token unchanged. */
+    public static FolderLock acquireForCopy(Path dir, long waitNs) throws IOException {
+        String lockedMessage = dir + " is locked, because another copy or a run is writing to it. If this"
+                + " message repeats, check that no other process uses the folder";
         return open(dir, Long.MAX_VALUE, waitNs, lockedMessage);
     }
 
