@@ -184,6 +184,7 @@ final class ConsoleProgress implements JobFollower.Listener {
 
     private FittedLine line() {
         long step = lastMetrics.path("step").asLong();
+        int workers = lastMetrics.path("workers").asInt();
         return addObjectiveMetrics(new FittedLine().add("  step " + step + "/" + totalSteps))
                 .add(
                         String.format(
@@ -201,7 +202,7 @@ final class ConsoleProgress implements JobFollower.Listener {
                                 "%,d tok/s",
                                 Math.round(lastMetrics.path("tokens_per_second").asDouble())),
                         1)
-                .add(lastMetrics.path("workers").asInt() + " workers", 3)
+                .add(workers + (workers == 1 ? " worker" : " workers"), 3)
                 .add("left " + Eta.format(eta.secondsLeft(Math.max(0, totalSteps - step))));
     }
 

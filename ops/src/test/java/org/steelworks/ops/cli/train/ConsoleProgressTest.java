@@ -41,6 +41,24 @@ class ConsoleProgressTest {
     }
 
     @Test
+    void shouldCountOneWorkerInTheSingular() {
+        StringWriter output = new StringWriter();
+        PrintWriter writer = new PrintWriter(output);
+        AtomicLong nowNs = new AtomicLong();
+        Streams streams = new Streams(InputStream.nullInputStream(), writer, writer, false);
+        ConsoleProgress progress = new ConsoleProgress(new StatusLine(streams, false, nowNs::get));
+        progress.state(job(JobState.RUNNING, 12));
+
+        for (int step = 1; step <= 2; step++) {
+            nowNs.addAndGet(60_000_000_000L);
+            progress.step(
+                    JsonNodeFactory.instance.objectNode().put("step", step).put("workers", step));
+        }
+
+        assertThat(output.toString()).contains("  1 worker  ", "  2 workers  ");
+    }
+
+    @Test
     void shouldNotRepeatAWarningInALaterJobOfTheRun() {
         StringWriter output = new StringWriter();
         PrintWriter writer = new PrintWriter(output);
