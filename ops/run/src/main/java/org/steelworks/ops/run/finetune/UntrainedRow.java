@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.FloatBuffer;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
@@ -24,12 +25,13 @@ final class UntrainedRow {
     private static final double RELATIVE_DISTANCE_THRESHOLD = 0.1;
 
     private static final int BUFFER_FLOATS = 1 << 18;
+    private static final String NEAR_ZERO = "is near zero";
 
     private UntrainedRow() {}
 
     /**
-     * Scans the LM head once, in chunks. Returns why the row appears untrained, such as "is near zero", or empty if it
-     * was trained.
+     * Returns why the row appears untrained, such as "is near zero", or empty if it was trained. Scans the LM head
+     * once, in chunks, unless the row is zero.
      */
     static Optional<String> find(ModelSpec spec, WeightSource weights, int token) throws IOException {
         Parameter head = ParameterTable.of(spec).find(spec.tied() ? "model.embed_tokens.weight" : "lm_head.weight");
@@ -41,6 +43,9 @@ final class UntrainedRow {
         float[] tokenRow = new float[width];
         weights.read(head, (long) token * width, buffer.limit(width * Float.BYTES));
         buffer.rewind().asFloatBuffer().get(tokenRow);
+        if (IntStream.range(0, width).allMatch(i -> tokenRow[i] == 0)) {
+            return Optional.of(NEAR_ZERO);
+        }
 
         // All distances are squared, and measured from the token's row.
         double minSquaredDistance = Double.POSITIVE_INFINITY;
@@ -66,7 +71,7 @@ final class UntrainedRow {
         }
         double squaredThreshold = RELATIVE_DISTANCE_THRESHOLD * RELATIVE_DISTANCE_THRESHOLD * variance;
         if (squaredNorm <= squaredThreshold) {
-            return Optional.of("is near zero");
+            return Optional.of(NEAR_ZERO);
         }
         return minSquaredDistance <= squaredThreshold
                 ? Optional.of("is almost the same as that of another token")

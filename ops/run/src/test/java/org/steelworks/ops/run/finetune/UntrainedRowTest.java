@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.checkpoint.huggingface.WeightSource;
@@ -25,6 +26,7 @@ class UntrainedRowTest {
         "true, 1, 0, 0, is almost the same as that of another token",
         "false, 1, 0.05, 0, is almost the same as that of another token",
         "false, 0, 0.001, 0, is near zero",
+        "false, 0, 0, 0, is near zero",
         "true, 1, 0.15, 0,",
         "false, 0, 1, 50,"
     })
@@ -46,7 +48,9 @@ class UntrainedRowTest {
             lmHead[7 * HIDDEN_SIZE + i] =
                     (float) (copyScale * lmHead[(VOCAB_SIZE - 1) * HIDDEN_SIZE + i] + noiseStd * random.nextGaussian());
         }
+        AtomicInteger reads = new AtomicInteger();
         WeightSource weights = (parameter, first, out) -> {
+            reads.incrementAndGet();
             assertThat(parameter.name()).isEqualTo(tied ? "model.embed_tokens.weight" : "lm_head.weight");
             for (int i = (int) first; out.hasRemaining(); i++) {
                 out.putFloat(lmHead[i] + commonOffset);
@@ -54,5 +58,6 @@ class UntrainedRowTest {
         };
 
         assertThat(UntrainedRow.find(spec, weights, 7).orElse(null)).isEqualTo(expected);
+        assertThat(reads.get() == 1).as("only a row of zeros needs no scan").isEqualTo(copyScale == 0 && noiseStd == 0);
     }
 }
