@@ -260,6 +260,10 @@
             <systemPropertyVariables>
               <!-- The folder of a failed test keeps the logs of its nodes. -->
               <junit.jupiter.tempdir.cleanup.mode.default>on_success</junit.jupiter.tempdir.cleanup.mode.default>
+              <!-- C1 has no fast SHA-256, so the usual 10,000 rounds for each key store dominate the tests of TLS. -->
+              <keystore.pkcs12.certPbeIterationCount>100</keystore.pkcs12.certPbeIterationCount>
+              <keystore.pkcs12.keyPbeIterationCount>100</keystore.pkcs12.keyPbeIterationCount>
+              <keystore.pkcs12.macIterationCount>100</keystore.pkcs12.macIterationCount>
               <steel.goldens>${steel.goldens}</steel.goldens>
               <steel.home>${maven.multiModuleProjectDirectory}</steel.home>
             </systemPropertyVariables>
