@@ -115,7 +115,7 @@ run_tests() {
 Runs the tests in .ci/quick-tests: every module, both simulations, a run with a killed worker, and the server.
 They need only a JDK and Maven.
 --quick  also checks the Java format.
---all    checks the Java format, compiles with Error Prone, runs .ci/lint, and runs all tests in their short form.
+--all    runs all tests in their short form, and beside them the Java format check, .ci/lint and Error Prone.
          As root, it installs missing packages. It lists the tests that this user or machine cannot run, and why.
          --goldens adds the tests that compare with the reference files in DIR. --goldens and -Dtest imply --all.
 --since  runs those tests of --all that the changes since REV can affect, and says what it left out. Uncommitted
@@ -274,15 +274,7 @@ Give --slice K, or give -Dtest without --long: it includes the class's long test
     result=0
     started=$(date +%s)
     case $mode in
-        # many tests wait more than they compute, and most compute on one core
-        all)
-            if check_format "$@" && compile_with_checks "$@"; then
-                run_lint >"$state/lint.out" 2>&1 || result=1
-                cat "$state/lint.out"
-                maven_tests -Dsteel.test.forks=2 "$@" test
-                tail -n 1 "$state/lint.out"
-            fi
-            ;;
+        all) compile_tests "$@" && tests_and_checks "$@" ;;
         default) compile_tests "$@" && quick_tests "$@" ;;
         quick) check_format "$@" && compile_tests "$@" && quick_tests "$@" ;;
         since) compile_tests "$@" && maven_tests -Dsteel.test.forks=2 "$@" test ;;
@@ -312,19 +304,48 @@ Give --slice K, or give -Dtest without --long: it includes the class's long test
     exit "$result"
 }
 
-# All modules are checked and compiled first, on all cores, so that a slip is reported before any test runs.
 check_format() {
     printf 'steel test: checking the Java format\n'
     maven_tests -q -T 1C "$@" spotless:check
     [ "$result" -eq 0 ]
 }
 
-compile_with_checks() {
-    quick_options=$MAVEN_OPTS
-    MAVEN_OPTS=$given_options
-    compile_tests -Dsteel.checks "$@"
-    MAVEN_OPTS=$quick_options
-    [ "$result" -eq 0 ]
+# Many tests wait more than they compute, so the checks run beside them. Ctrl-C ends both sides of a pipeline, but it
+# would not end a background job.
+tests_and_checks() {
+    echo "steel test: the format check, lint and Error Prone run beside the tests (log: $state/checks.log)"
+    echo 1 >"$state/checks.status"
+    {
+        if static_checks "$@" >"$state/checks.log" 2>&1; then
+            echo 0 >"$state/checks.status"
+        else
+            echo "steel test: a check failed, see $state/checks.log. The tests continue." >&2
+        fi
+    } | {
+        maven_tests -Dsteel.test.forks=2 "$@" test </dev/null
+        exit "$result"
+    } || result=$?
+    cat "$state/checks.log"
+    [ "$(cat "$state/checks.status")" -eq 0 ] || result=1
+}
+
+# Stops at the first check that fails. The three skip properties protect the classes that the tests are using.
+static_checks() {
+    maven_check "the Java format check" "$MAVEN_OPTS" "$@" spotless:check && run_lint \
+        && maven_check "Error Prone" "${given_options:--XX:+UseSerialGC -Xms2g}" \
+            -Dsteel.checks -Dmaven.main.skip -Dmaven.test.skip -Dmaven.resources.skip "$@" test-compile
+}
+
+# maven_check NAME JVM_OPTIONS ARGUMENT...: runs Maven at the lowest priority.
+maven_check() {
+    name=$1 options=$2
+    shift 2
+    if (cd "$home" && MAVEN_OPTS=$options nice -n 19 mvn -B -ntp -q "$@"); then
+        echo "steel test: $name passed"
+    else
+        echo "steel test: failed: $name"
+        return 1
+    fi
 }
 
 compile_tests() {
@@ -334,7 +355,7 @@ compile_tests() {
 
 run_lint() {
     if [ "$(id -u)" -eq 0 ] || has_venv; then
-        "$home/.ci/lint"
+        nice -n 19 "$home/.ci/lint"
     else
         echo "steel test: left out, because Python's venv is missing (apt-get install python3-venv): .ci/lint"
     fi

@@ -68,7 +68,8 @@
   <profiles>
     <profile>
       <!-- -Dsteel.checks compiles the sources of all modules once more, with Error Prone, and fails on any warning. One call
-           of javac checks them all, because each call loads Error Prone anew and the JVM must then compile it again. -->
+           of javac checks them all, because each call loads Error Prone anew and the JVM must then compile it again.
+           It ignores -Dmaven.test.skip, with which steel test protects the classes of its running tests. -->
       <id>checks</id>
       <activation><jdk>[17,18)</jdk><property><name>steel.checks</name></property></activation>
       <properties>
@@ -115,6 +116,7 @@
                   </compileSourceRoots>
                   <testExcludes><exclude>**/Simd*.java</exclude></testExcludes>
                   <outputDirectory>${project.build.directory}/checked</outputDirectory>
+                  <skip>false</skip>
                   <!-- Only the sources that are newer than their checked classes are compiled. -->
                   <useIncrementalCompilation>false</useIncrementalCompilation>
                   <failOnWarning>true</failOnWarning>
@@ -140,6 +142,7 @@
                   <compileSourceRoots><root>${steel.root}/gpu-actors/src/main/java</root></compileSourceRoots>
                   <testIncludes><include>**/Simd*.java</include></testIncludes>
                   <outputDirectory>${project.build.directory}/checked</outputDirectory>
+                  <skip>false</skip>
                   <useIncrementalCompilation>false</useIncrementalCompilation>
                   <release combine.self="override"/>
                   <source>17</source>
