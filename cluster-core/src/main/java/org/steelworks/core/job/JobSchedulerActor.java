@@ -632,6 +632,9 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             watch.changed(updated.job());
             if (updated.update() instanceof RunUpdate.Progress progress) {
                 slot.hold().onProgress(progress.step(), progress.generation(), progress.workers(), clock.millis());
+            } else if (updated.update() instanceof RunUpdate.Waiting waiting
+                    && !waiting.cause().isEmpty()) {
+                slot.hold().onBlocked();
             }
             queueChanged |= updated.update() instanceof RunUpdate.Regrouped
                     || updated.update() instanceof RunUpdate.Limits

@@ -20,6 +20,7 @@ public final class GrantHold {
     private long lastCostMs;
     private double stepMs;
     private Sample latest;
+    private boolean blockedSinceLatest;
 
     /** The grant that the run is changing to, or 0 once it trains with it. */
     private int target;
@@ -30,8 +31,16 @@ public final class GrantHold {
         target = hasShrunk ? to : 0;
     }
 
+    /** Notes that the run lacks workers or storage. The time until its next progress is not the cost of a change. */
+    public void onBlocked() {
+        blockedSinceLatest = true;
+    }
+
     public void onProgress(long step, long generation, int workers, long nowMs) {
-        if (target > 0 && generation != latest.generation()) {
+        if (blockedSinceLatest) {
+            blockedSinceLatest = false;
+            target = workers == target ? 0 : target;
+        } else if (target > 0 && generation != latest.generation()) {
             double slowdown = Math.max(1, (double) latest.workers() / workers);
             long usefulMs = Math.round(stepMs * slowdown * Math.max(0, step - latest.step()));
             lastCostMs = Math.max(0, nowMs - latest.atMs() - usefulMs);

@@ -136,6 +136,26 @@ class GrantHoldTest {
     }
 
     @Test
+    void shouldNotCountAnOutageDuringAChange() {
+        train();
+        hold.onBlocked();
+        shrinkToTwoAtACostOf(3_600_000);
+        regroup(1, 2, 60_000);
+
+        assertDelaysAChangeBy(FIVE_SECONDS);
+    }
+
+    @Test
+    void shouldCountAChangeThatFollowsAnOutage() {
+        train();
+        hold.onBlocked();
+        progress(1, 4, 3_600_000);
+        shrinkToTwoAtACostOf(7000);
+
+        assertDelaysAChangeBy(7000);
+    }
+
+    @Test
     void shouldNotCountAGrowthBeforeTheFirstShrink() {
         progress(0, 2, 0);
         hold.onResized(2, 4);

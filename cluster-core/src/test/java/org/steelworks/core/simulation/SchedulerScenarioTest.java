@@ -90,6 +90,26 @@ class SchedulerScenarioTest {
     }
 
     @Test
+    void shouldGrowAgainSoonAlthoughAnOutageInterruptedTheShrink() {
+        Scenario.run(3, scenario -> {
+            SimJob job = scenario.submit(3, 1000, changed -> changed.minWorkers = 1);
+            scenario.awaitMembers(job, 0, 1, 2);
+            scenario.awaitSteps(job, 3);
+            SimJob guest = scenario.submit(1, 10);
+            scenario.await("the smaller grant", () -> !scenario.world
+                    .journal
+                    .events(JobEvent.Narrowed.class)
+                    .isEmpty());
+
+            scenario.world.slots.forEach(slot -> slot.killFor(45_000 * MS));
+            scenario.awaitState(guest, JobState.SUCCEEDED);
+            scenario.passSeconds(15);
+
+            assertThat(scenario.members(job)).hasSize(3);
+        });
+    }
+
+    @Test
     void shouldKeepAStopWhoseRunCrashesBeforeItHasSaved() {
         Scenario.run(2, scenario -> {
             SimJob job = scenario.submit(2, 30);
