@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.zip.CRC32;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -105,17 +106,35 @@ public class LoraGoldenTest {
     @ParameterizedTest
     @ValueSource(strings = {"softmoe_v1_raw", "raw_senet", "softmoe_v2_raw_slots2", "softmoe_v3_senet"})
     void shouldBackpropagateThroughFrozenMoeLayers(String variant) {
-        ModelSpec model = GoldenFiles.spec(variant);
-        FlatVectors base = TinyModels.weights(variant);
-        FlatVectors adapter =
-                FlatVectors.initial(ParameterTable.of(model.withLora(LoraSpec.allLinear(model, 1, 2))), 1);
         MicroBatch batch =
                 MicroBatch.ofBlocks(IntStream.range(0, 26).map(i -> i * i % 97).toArray(), 2, 12);
+        checkRankOneGradients(TinyModels.weights(variant), batch, TrainSpec.Precision.FP32, 1e-4);
+    }
+
+    /**
+     * With rank 1, the gradient of B multiplies by one column of a wider tensor. The batch has 640 tokens, because
+     * libtorch uses oneDNN only for more than 4096 products. The tolerance is about ten roundings to bf16. An
+     * operand that is read with the wrong stride gives an error near 1.
+     */
+    @Test
+    void shouldComputeGradientsOfRankOneInBfloat16() {
+        MicroBatch batch =
+                MicroBatch.ofBlocks(IntStream.range(0, 660).map(i -> i * i % 61).toArray(), 20, 32);
+        FlatVectors base = TinyModels.weightsSeededByName(TinyModels.smallDenseTable());
+        checkRankOneGradients(base, batch, TrainSpec.Precision.BF16_MIXED, 0.04);
+    }
+
+    /** Compares the gradients of the first layer's B matrices with those that full training in fp32 implies. */
+    private static void checkRankOneGradients(
+            FlatVectors base, MicroBatch batch, TrainSpec.Precision precision, double tolerance) {
+        ModelSpec model = base.table().spec();
+        FlatVectors adapter =
+                FlatVectors.initial(ParameterTable.of(model.withLora(LoraSpec.allLinear(model, 1, 2))), 1);
         OnDevice.run(library -> {
             FlatVectors full = gradient(library, base, null, batch, TrainSpec.Precision.FP32, 0)
                     .getValue();
-            FlatVectors lowRank = gradient(library, base, adapter, batch, TrainSpec.Precision.FP32, 0)
-                    .getValue();
+            FlatVectors lowRank =
+                    gradient(library, base, adapter, batch, precision, 0).getValue();
             for (String name :
                     List.of("self_attn.q_proj", "self_attn.k_proj", "self_attn.v_proj", "self_attn.o_proj")) {
                 String module = LoraSpec.module(0, name);
@@ -127,7 +146,7 @@ public class LoraGoldenTest {
                 }
                 assertThat(relativeError(values(lowRank, module + LoraAdapter.B_SUFFIX), expected))
                         .as(module)
-                        .isLessThan(1e-4);
+                        .isLessThan(tolerance);
             }
         });
     }

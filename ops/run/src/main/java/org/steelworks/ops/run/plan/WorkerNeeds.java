@@ -5,7 +5,7 @@ import org.steelworks.core.model.HostPlan;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.gpu.kernel.DeviceFingerprint;
+import org.steelworks.gpu.kernel.Bfloat16Matmuls;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.plan.DevicePlan;
 import org.steelworks.gpu.plan.MemoryPlan;
@@ -37,7 +37,7 @@ public record WorkerNeeds(int leaves, MemoryPlan host, DevicePlan device) {
                 sequenceLength,
                 run.objective(),
                 headChunkRows,
-                !DeviceFingerprint.hasNativeBf16(Placement.of(train.device())));
+                Bfloat16Matmuls.areUpcast(table, Placement.of(train.device())));
         if (train.device() == TrainSpec.Device.CPU) {
             return new WorkerNeeds(leaves, host, null);
         }
