@@ -43,6 +43,7 @@ public final class SimSlot {
     private SlotProtocol.Deliver plan;
     private int memberships;
     private boolean inCluster;
+    private long inClusterSinceNs;
     private boolean listed;
     private boolean drained;
     /** The node's copy of the exclusion, or null. */
@@ -98,6 +99,11 @@ public final class SimSlot {
         return inCluster;
     }
 
+    /** Whether the node has been a member of the cluster for this long. */
+    public boolean isInClusterFor(long ns) {
+        return inCluster && world.now() - inClusterSinceNs > ns;
+    }
+
     public boolean isExcluded() {
         return exclusion != null;
     }
@@ -137,6 +143,7 @@ public final class SimSlot {
 
     private void joinCluster() {
         inCluster = true;
+        inClusterSinceNs = world.now();
         applyServiceState();
     }
 

@@ -117,14 +117,19 @@ final class NoStepIsLost implements Invariant {
                 || job.devices.record.rollback() != null;
     }
 
+    /** A node that has only just returned to the cluster may be claimed before its worker's registration arrives. */
+    private static boolean isKnownThroughClaim(SimJob job, SimWorker worker, long durationNs) {
+        return worker.slot.isClaimedBy(job.files) && worker.slot.isInClusterFor(durationNs);
+    }
+
     /** Returns the newest decided step among workers that have been responsive for so long, or -1 if they lack a bucket. */
     private static long newestRecoverableStep(SimJob job, long durationNs) {
         List<StepMachine> responsive = job.workers.values().stream()
                 .filter(worker ->
                         worker.isAlive() && worker.slot.isResponsiveFor(durationNs) && !worker.hasHungDevice())
-                .filter(worker ->
-                        (worker.slot.isClaimedBy(job.files) && worker.machine().decided() >= job.ledger.size())
-                                || (job.plan != null && job.plan.generation().indexOf(worker.member) >= 0))
+                .filter(worker -> (isKnownThroughClaim(job, worker, durationNs)
+                                && worker.machine().decided() >= job.ledger.size())
+                        || (job.plan != null && job.plan.generation().indexOf(worker.member) >= 0))
                 .map(SimWorker::machine)
                 .filter(member -> member.generation() > job.devices.record.supersededGeneration())
                 .filter(member -> member.decided() <= job.dataChangePoint.step()
