@@ -19,6 +19,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.steelworks.checkpoint.ledger.StepLedgerReader;
+import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.job.PostgresServer;
 import org.steelworks.ops.cli.ReleasedFolders;
 import org.steelworks.ops.cli.Steel;
@@ -101,8 +103,12 @@ class ReleasedJournalsSystemTest {
             awaitState(FRESH, "succeeded");
             assertNothingWasRecovered();
         }
+        // After a new chapter, the metrics file also holds the superseded steps, so its lines cannot be counted.
         for (String job : TO_FINISH) {
-            assertThat(run(cluster, job).steps()).as(job).isEqualTo(STEPS);
+            assertThat(StepLedgerReader.lastStep(
+                            new DirectoryStore(run(cluster, job).dir()), ""))
+                    .as(job)
+                    .isEqualTo(STEPS);
         }
         releasedLedgers.forEach(
                 (job, rows) -> assertThat(ledger(cluster, job)).content().startsWith(rows));
