@@ -331,9 +331,15 @@ tests_and_checks() {
 
 # Stops at the first check that fails. The three skip properties protect the classes that the tests are using.
 static_checks() {
-    maven_check "the Java format check" "$MAVEN_OPTS" "$@" spotless:check && run_lint \
-        && maven_check "Error Prone" "${given_options:--XX:+UseSerialGC -Xms2g}" \
-            -Dsteel.checks -Dmaven.main.skip -Dmaven.test.skip -Dmaven.resources.skip "$@" test-compile
+    maven_check "the Java format check" "$MAVEN_OPTS" "$@" spotless:check && run_lint || return 1
+    # One step of the module ops checks all modules, so a selection of modules may not include it.
+    case " $* " in *" -pl "* | *" --projects "*)
+        echo "steel test: left out, because only some modules are selected: Error Prone"
+        return
+        ;;
+    esac
+    maven_check "Error Prone" "${given_options:--XX:+UseSerialGC -Xms2g}" \
+        -Dsteel.checks -Dmaven.main.skip -Dmaven.test.skip -Dmaven.resources.skip "$@" test-compile
 }
 
 # maven_check NAME JVM_OPTIONS ARGUMENT...: runs Maven at the lowest priority.

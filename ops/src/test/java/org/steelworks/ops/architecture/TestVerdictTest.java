@@ -3,6 +3,7 @@ package org.steelworks.ops.architecture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -37,5 +38,13 @@ class TestVerdictTest {
                 .contains(failing.equals("nothing") ? "steel test: Error Prone passed" : "a finding")
                 .anyMatch(line -> line.startsWith("Tests run: 10"))
                 .endsWith("exit " + exitCode);
+    }
+
+    @Test
+    void shouldNotClaimThatErrorPronePassedForSelectedModules(@TempDir Path folder) throws Exception {
+        String commands = "nice() { :; }; has_venv() { :; }; home=. given_options= MAVEN_OPTS=; static_checks -pl eval";
+
+        assertThat(CiScript.run("tests.sh", folder, commands))
+                .endsWith("steel test: left out, because only some modules are selected: Error Prone");
     }
 }
