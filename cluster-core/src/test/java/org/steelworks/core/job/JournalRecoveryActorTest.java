@@ -14,8 +14,10 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +35,10 @@ class JournalRecoveryActorTest {
     private static final JobId FIRST = new JobId("prepare-0001");
     private static final JobId SECOND = new JobId("prepare-0002");
 
+    /** A witness is written after the journal. This delay for each fact exposes a test that does not wait for it. */
+    private static final Witness.Listener SLOW_DISK =
+            fact -> LockSupport.parkNanos(Duration.ofMillis(150).toNanos());
+
     @TempDir
     Path folder;
 
@@ -48,7 +54,7 @@ class JournalRecoveryActorTest {
 
     private JournalSite site(ActorTestKit kit) {
         WitnessLink.Address witness = new WitnessLink.Address(
-                "witness", "node-1", kit.spawn(Witness.create(FactFolder.in(folder), () -> "", Witness.Listener.NONE)));
+                "witness", "node-1", kit.spawn(Witness.create(FactFolder.in(folder), () -> "", SLOW_DISK)));
         return new JournalSite() {
             @Override
             public List<WitnessLink.Address> witnesses() {
@@ -103,6 +109,7 @@ class JournalRecoveryActorTest {
             scheduler.ask(replyTo -> new JobScheduler.Delete(FIRST, false, replyTo));
             submit(scheduler, "second");
             fence = scheduler.awaitLaunch().fence();
+            await().atMost(DEADLINE).until(() -> FactFolder.in(folder).version(SECOND.value()) > 0);
         }
         Files.copy(dump, folder.resolve("journal.mv.db"), REPLACE_EXISTING);
         return fence;
