@@ -192,7 +192,12 @@ public final class KernelLibrary implements AutoCloseable {
 
     /** Returns the name of the method that computes a kernel in this library. */
     public String resolve(String name) {
-        return operators == null ? name : FUSED_NAMES.getOrDefault(name, name);
+        return operators == null ? name : fusedName(name);
+    }
+
+    /** Returns the name of the method that computes a kernel in the fused set. */
+    static String fusedName(String name) {
+        return FUSED_NAMES.getOrDefault(name, name);
     }
 
     /** The source of the fused kernels, or empty if this library has the stock kernels. */
