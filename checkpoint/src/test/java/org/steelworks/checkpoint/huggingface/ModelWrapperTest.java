@@ -80,6 +80,19 @@ class ModelWrapperTest {
     }
 
     @Test
+    void shouldExportOneRopeInPlaceOfConflictingKeys() throws IOException {
+        String rope = ", 'rope_parameters': {'rope_theta': 1e6}, 'rope_scaling': {'rope_type': 'linear', 'factor': 2}";
+        model(wrapper("mistral3", "mistral", rope), name -> name.replaceFirst("^model\\.", "model.language_model."));
+
+        Path out = export(UnaryOperator.identity());
+
+        JsonNode text = JSON.readTree(out.resolve("config.json").toFile()).path("text_config");
+        assertThat(text.has("rope_parameters")).isFalse();
+        assertThat(text.path("rope_theta").asDouble()).isEqualTo(1e6);
+        assertThat(text.at("/rope_scaling/factor").asDouble()).isEqualTo(2);
+    }
+
+    @Test
     void shouldExportTheOtherTensorsOfATextModel() throws IOException {
         Map<String, byte[]> stored = model(
                 "{'model_type': 'qwen3_5_text', 'mtp_num_hidden_layers': 1, " + SIZES + "}",

@@ -59,6 +59,11 @@ final class ConfigKeys {
         return object.hasNonNull(key) || !defaults.has(key) ? object.path(key) : defaults.get(key);
     }
 
+    /** The key's name in messages, after those of the objects around it. */
+    String path(String key) {
+        return prefix + key;
+    }
+
     /** Whether the key has a value other than null. */
     boolean has(String key) {
         return object.hasNonNull(key) || defaults.hasNonNull(key);

@@ -32,6 +32,11 @@ final class Gemma3Family extends BlockFamily {
     }
 
     @Override
+    boolean addsRopeScalingToFullAttention() {
+        return true;
+    }
+
+    @Override
     void describe(ConfigKeys keys, ModelSpec.Builder model, BlockSpec.Builder blocks) {
         if (!List.of(GELU, "gelu_new").contains(keys.text(ACTIVATION, GELU))) {
             throw keys.invalid(ACTIVATION, "the supported activation is " + GELU);

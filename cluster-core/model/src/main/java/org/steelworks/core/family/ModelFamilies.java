@@ -44,14 +44,24 @@ public final class ModelFamilies {
      * @throws IllegalArgumentException naming the key, its value and what is supported
      */
     public static ModelSpec read(ObjectNode config) {
-        ConfigKeys outer = new ConfigKeys(config);
-        ConfigKeys keys = WrapperFamily.of(config)
-                .map(wrapper -> outer.with(WrapperFamily.TEXT, wrapper.textConfig(outer))
-                        .nested(WrapperFamily.TEXT))
-                .orElse(outer);
+        ConfigKeys keys = textKeys(config);
         ModelSpec model = of(keys).read(keys);
         ModelLimits.check(model);
         return model;
+    }
+
+    /** Applies {@link RopeConflictRule} to a configuration that {@link #read} accepts. */
+    public static Optional<String> ropeConflict(ObjectNode config) {
+        ConfigKeys keys = textKeys(config);
+        return RopeConflictRule.check(of(keys), keys);
+    }
+
+    private static ConfigKeys textKeys(ObjectNode config) {
+        ConfigKeys outer = new ConfigKeys(config);
+        return WrapperFamily.of(config)
+                .map(wrapper -> outer.with(WrapperFamily.TEXT, wrapper.textConfig(outer))
+                        .nested(WrapperFamily.TEXT))
+                .orElse(outer);
     }
 
     private static ModelFamily of(ConfigKeys keys) {

@@ -82,6 +82,11 @@ public abstract class ModelFamily {
         return new GgufMapping(modelType).refuseIf(true, "any settings");
     }
 
+    /** Whether transformers adds {@code rope_scaling} to the RoPE of full attention, instead of replacing all of RoPE. */
+    boolean addsRopeScalingToFullAttention() {
+        return false;
+    }
+
     /** Adds the keys that only other tools need. */
     void addExportKeys(ModelSpec spec, ObjectNode config) {}
 

@@ -15,6 +15,11 @@ final class Olmo3Family extends Olmo2Family {
     }
 
     @Override
+    boolean addsRopeScalingToFullAttention() {
+        return true;
+    }
+
+    @Override
     void describe(ConfigKeys keys, ModelSpec.Builder model, BlockSpec.Builder blocks) {
         describeModules(keys, model, blocks);
         List<LayerType> types = LayerConfig.types(

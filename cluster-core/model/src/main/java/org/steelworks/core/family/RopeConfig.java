@@ -26,9 +26,9 @@ final class RopeConfig {
     static final String ORIGINAL_MAX_POSITIONS = "original_max_position_embeddings";
     private static final Set<RopeSpec.Scaling> OF_LLAMA = EnumSet.range(RopeSpec.Scaling.NONE, RopeSpec.Scaling.YARN);
     static final String PARTIAL_ROTARY_FACTOR = "partial_rotary_factor";
-    private static final String PARAMETERS = "rope_parameters";
-    private static final String SCALING = "rope_scaling";
-    private static final String TYPE = "rope_type";
+    static final String PARAMETERS = "rope_parameters";
+    static final String SCALING = "rope_scaling";
+    static final String TYPE = "rope_type";
     private static final String ATTENTION_FACTOR = "attention_factor";
     /** Later keys override earlier ones, as in transformers. */
     private static final List<String> SETTINGS_KEYS = List.of(PARAMETERS, SCALING);

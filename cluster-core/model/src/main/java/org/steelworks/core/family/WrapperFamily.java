@@ -89,7 +89,8 @@ public enum WrapperFamily implements Keyed {
         ObjectNode config = wrapper.deepCopy().put(TIED, spec.tied());
         ObjectNode text = config.withObjectProperty(TEXT).put(TIED, spec.tied());
         ModelSpec described = ModelFamilies.read(config);
-        if (described.equals(spec.toBuilder().recordedIds(-1, List.of()).build())) {
+        if (described.equals(spec.toBuilder().recordedIds(-1, List.of()).build())
+                && ModelFamilies.ropeConflict(config).isEmpty()) {
             return config;
         }
         if (described.layers() != spec.layers()) {

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.spec.ModelSpec;
@@ -45,6 +46,20 @@ public final class ModelConfigReader {
             return withRecordedIds(ModelFamilies.read(config), config.path(RECORDED_IDS));
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(sourceName + ": " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Describes a conflict between the RoPE keys of a file, and the edit that removes it. {@link #read} accepts such a
+     * file, because stored runs began from it. Returns empty for a file that {@link #read} refuses.
+     */
+    public static Optional<String> ropeConflict(Path file) throws IOException {
+        try {
+            return CanonicalJson.readLeniently(readText(file), file.toString()) instanceof ObjectNode config
+                    ? ModelFamilies.ropeConflict(config).map(conflict -> file + ": " + conflict)
+                    : Optional.empty();
+        } catch (IllegalArgumentException refused) {
+            return Optional.empty();
         }
     }
 

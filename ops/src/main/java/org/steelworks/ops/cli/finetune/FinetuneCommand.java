@@ -38,6 +38,7 @@ import org.steelworks.ops.cli.model.ThinkingOption;
 import org.steelworks.ops.cli.train.DeviceChoice;
 import org.steelworks.ops.cli.train.LocalTraining;
 import org.steelworks.ops.cli.train.NotifyOption;
+import org.steelworks.ops.run.start.RopeCheck;
 import org.steelworks.ops.workflow.finetune.Finetune;
 import org.steelworks.ops.workflow.finetune.FinetuneConsole;
 import org.steelworks.ops.workflow.finetune.FinetuneReport;
@@ -339,7 +340,7 @@ public final class FinetuneCommand implements Callable<Integer> {
     }
 
     private void requireModel(Path name) throws IOException {
-        HubArguments.resolveToLocal(spec, name, HubPart.CONFIG);
+        RopeCheck.require(HubArguments.resolveToLocal(spec, name, HubPart.CONFIG));
         if (Path.of(modelName(name)).isAbsolute()) {
             ModelFolder.open(StepName.folderOf(name)).close();
         }

@@ -25,6 +25,7 @@ import org.steelworks.ops.run.recipe.FolderRecipe;
 import org.steelworks.ops.run.replay.RecordedRun;
 import org.steelworks.ops.run.replay.Replay;
 import org.steelworks.ops.run.replay.StepReplay;
+import org.steelworks.ops.run.start.RopeCheck;
 import org.steelworks.ops.run.start.RunLicence;
 import org.steelworks.ops.run.tokens.TeacherTokens;
 import org.steelworks.ops.run.trust.ModelTrust;
@@ -92,6 +93,7 @@ public final class RunOrigin {
             }
             return;
         }
+        RopeCheck.require(spec);
         if (spec.kind().isFineTuning()) {
             // Refuse another tokenizer before anything is copied. The run reports the warnings when it decides its
             // tokens.
