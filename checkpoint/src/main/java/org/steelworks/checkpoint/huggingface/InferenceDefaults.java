@@ -16,9 +16,11 @@ import java.util.stream.StreamSupport;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.family.WrapperFamily;
+import org.steelworks.core.spec.ModelSpec;
 
 /**
- * The prompting and sampling settings of an exported model.
+ * The prompting and sampling settings that an export writes, and their form in its files. {@code ModelConventions}
+ * decides them.
  *
  * @param chat the chat format used in fine-tuning, or null to keep the tokenizer files unchanged
  * @param generationConfig the content of {@code generation_config.json}, or null for the defaults of a model that Steelworks
@@ -33,6 +35,7 @@ public record InferenceDefaults(Chat chat, ObjectNode generationConfig) {
 
     private static final String GENERATION_CONFIG_FILE = "generation_config.json";
     private static final String EOS_KEY = "eos_token_id";
+    private static final List<String> ID_KEYS = List.of("bos_token_id", EOS_KEY, "pad_token_id");
     private static final String CLASSES_KEY = "steelworks_classes";
 
     /**
@@ -79,7 +82,7 @@ public record InferenceDefaults(Chat chat, ObjectNode generationConfig) {
         // A model that is trained from this one must not inherit its classes.
         generationConfig.remove(CLASSES_KEY);
         ObjectNode config = object(folder.resolve("config.json"), CanonicalJson::readLeniently);
-        for (String key : List.of("bos_token_id", EOS_KEY, "pad_token_id")) {
+        for (String key : ID_KEYS) {
             JsonNode owner = config.hasNonNull(key) ? config : config.path(WrapperFamily.TEXT);
             if (!generationConfig.hasNonNull(key) && owner.hasNonNull(key)) {
                 generationConfig.set(key, owner.get(key));
@@ -98,6 +101,28 @@ public record InferenceDefaults(Chat chat, ObjectNode generationConfig) {
                 .filter(eosId -> eosId.isInt() && eosId.intValue() >= 0)
                 .map(JsonNode::intValue)
                 .toList();
+    }
+
+    /** Returns a copy of a generation config with more EOS token ids. */
+    public static ObjectNode withEosTokenIds(ObjectNode generationConfig, List<Integer> added) {
+        ObjectNode settings = generationConfig.deepCopy();
+        Stream.concat(eosTokenIds(generationConfig).stream(), added.stream())
+                .distinct()
+                .forEach(settings.putArray(EOS_KEY)::add);
+        return settings;
+    }
+
+    /** Returns a copy of a generation config whose token ids are those of a model. */
+    public static ObjectNode withTokenIds(ObjectNode generationConfig, ModelSpec spec) {
+        return generationConfig
+                .deepCopy()
+                .remove(ID_KEYS)
+                .setAll(pretrainedConfig(spec).retain(ID_KEYS));
+    }
+
+    /** Returns the generation config of a model that Steelworks pretrained from random weights. */
+    public static ObjectNode pretrainedConfig(ModelSpec spec) {
+        return HuggingFaceConfig.generationConfig(spec, true);
     }
 
     /** Returns the content of {@code generation_config.json}, with the chat end token added to the EOS ids. */

@@ -14,7 +14,6 @@ import org.steelworks.text.chat.CallFormat;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatRenderer;
 import org.steelworks.text.chat.ChatRequest;
-import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.chat.ModelTemplate;
 import org.steelworks.text.chat.ParsedConversation;
 import org.steelworks.text.chat.Reasoning;
@@ -71,12 +70,7 @@ public final class ChatPrompt {
     }
 
     private static ChatPrompt of(Tokenizer tokenizer, Optional<ChatTemplateText> text, Clock clock) throws IOException {
-        if (text.isEmpty()
-                && !tokenizer
-                        .specialTokens()
-                        .byText()
-                        .keySet()
-                        .containsAll(List.of(ChatTemplate.START, ChatTemplate.END))) {
+        if (text.isEmpty() && !TemplateRule.hasChatMl(tokenizer)) {
             throw new InvalidTokenizer(tokenizer
                     + " has no chat template: the model completes text and cannot chat; pass a plain prompt without"
                     + " --chat, or put the model's chat template into chat_template.jinja");

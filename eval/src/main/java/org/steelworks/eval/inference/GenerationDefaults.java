@@ -1,13 +1,8 @@
 package org.steelworks.eval.inference;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import java.util.Optional;
-import org.steelworks.checkpoint.huggingface.PeftConfig;
-import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.gpu.generate.LogitAdjustments;
 import org.steelworks.gpu.generate.Sampling;
 
@@ -19,7 +14,7 @@ import org.steelworks.gpu.generate.Sampling;
  */
 public record GenerationDefaults(
         boolean doSample, double temperature, int topK, double topP, double minP, double repetitionPenalty) {
-    private static final String FILE = "generation_config.json";
+
     private static final int DEFAULT_TOP_K = 50;
 
     /** Greedy decoding without a repetition penalty. */
@@ -45,17 +40,9 @@ public record GenerationDefaults(
         }
     }
 
-    /**
-     * Reads the defaults from a model folder. A PEFT adapter without the file uses the defaults of its base model.
-     *
-     * @param base a replacement for the adapter's base model, or null
-     */
-    public static GenerationDefaults of(Path model, Path base) throws IOException {
-        boolean useBase = PeftConfig.isIn(model) && !Files.exists(model.resolve(FILE));
-        Path file = (useBase ? PeftConfig.read(model, base).baseFolder() : model).resolve(FILE);
-        JsonNode config = Files.isRegularFile(file)
-                ? CanonicalJson.read(Files.readString(file, StandardCharsets.UTF_8), file.toString())
-                : CanonicalJson.read("{}", FILE);
+    /** @param generationConfig the content of the file, if the model has one */
+    static GenerationDefaults of(Optional<? extends JsonNode> generationConfig) {
+        JsonNode config = generationConfig.isPresent() ? generationConfig.get() : MissingNode.getInstance();
         return new GenerationDefaults(
                 config.path("do_sample").asBoolean(false),
                 config.path("temperature").asDouble(1),

@@ -9,8 +9,6 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
-import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.Nf4Source;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.digest.Digest128;
@@ -19,7 +17,6 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.data.finetune.example.TemplateRule;
-import org.steelworks.data.finetune.example.ThinkingRule;
 import org.steelworks.eval.score.Likelihood;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Completion;
@@ -33,7 +30,6 @@ import org.steelworks.gpu.tensor.GpuProbe;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.vector.KernelChoice;
 import org.steelworks.text.tokens.ChatTemplateText;
-import org.steelworks.text.tokens.InvalidTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -62,20 +58,15 @@ public final class LanguageModel implements AutoCloseable {
     private GpuMemoryPlan gpuMemoryPlan;
     /** The decoder for all calls except {@link #newSharedGenerator}, which creates its own. */
     private Decoder<?> decoder;
-    /** Empty unless the model was fine-tuned with Steelworks. */
-    private Optional<TrainedChatFormat> trainedPrompt = Optional.empty();
 
-    /** Overrides the model's chat template, for example to turn thinking on or off. */
-    private Optional<ChatTemplateText> templateOverride = Optional.empty();
-
-    private List<Integer> eosTokenIds;
+    private ModelConventions conventions;
 
     private LanguageModel(
             String name, ModelSize size, List<String> notes, Optional<Tokenizer> tokenizer, DeviceThread device) {
         this.name = name;
         this.spec = size.spec();
         this.size = size;
-        this.eosTokenIds = spec.endIds();
+
         this.notes = notes;
         this.tokenizer = tokenizer;
         this.device = device;
@@ -112,39 +103,18 @@ public final class LanguageModel implements AutoCloseable {
             memoryCheck.accept(size);
             Optional<Tokenizer> loadedTokenizer = openTokenizer(folder, choice.tokenizer());
             try {
-                Optional<TrainedChatFormat> trainedPrompt = TrainedChatFormat.of(folder, choice.tokenizer());
-                ModelSpec ids = loadedTokenizer.isPresent() ? folder.specFor(loadedTokenizer.get()) : folder.spec();
-                List<Integer> eosTokenIds = Stream.concat(
-                                ids.endIds().stream(), eosTokenIds(folder, trainedPrompt).stream())
-                        .toList();
-                Optional<ChatTemplateText> templateOverride =
-                        loadedTokenizer.isEmpty() || choice.thinking() == Thinking.AUTO
-                                ? Optional.empty()
-                                : withThinking(loadedTokenizer.get(), trainedPrompt, choice.thinking());
+                ModelConventions conventions = ModelConventions.of(folder, choice.tokenizer());
+                if (loadedTokenizer.isPresent()) {
+                    conventions = conventions.withThinking(choice.thinking(), loadedTokenizer.get());
+                }
                 LanguageModel model = start(folder.name(), size, folder.notes(), weights, loadedTokenizer, modelDevice);
-                model.trainedPrompt = trainedPrompt;
-                model.templateOverride = templateOverride;
-                model.eosTokenIds = eosTokenIds;
+                model.conventions = conventions;
                 return model;
             } catch (IOException | RuntimeException e) {
                 loadedTokenizer.ifPresent(Tokenizer::close);
                 throw e;
             }
         }
-    }
-
-    private static List<Integer> eosTokenIds(ModelFolder folder, Optional<TrainedChatFormat> trainedPrompt)
-            throws IOException {
-        return InferenceDefaults.eosTokenIds(
-                folder.huggingFaceDir().isPresent()
-                        ? InferenceDefaults.readGenerationConfig(
-                                folder.huggingFaceDir().get())
-                        : trainedPrompt.map(TrainedChatFormat::generation).orElse(null));
-    }
-
-    /** Returns the EOS token IDs from the model's configuration and generation config. Llama 3 has several. */
-    List<Integer> eosTokenIds() {
-        return eosTokenIds;
     }
 
     /**
@@ -159,13 +129,16 @@ public final class LanguageModel implements AutoCloseable {
         try {
             WeightSource initial =
                     (parameter, first, out) -> ParameterInit.fill(parameter, seed, first, out.asFloatBuffer());
-            return start(
+            ModelConventions conventions = ModelConventions.untrained(spec, tokenizer);
+            LanguageModel model = start(
                     "untrained",
                     ModelSize.of(spec, false, modelDevice),
                     List.of(),
                     initial,
                     loadedTokenizer,
                     modelDevice);
+            model.conventions = conventions;
+            return model;
         } catch (IOException | RuntimeException e) {
             loadedTokenizer.ifPresent(Tokenizer::close);
             throw e;
@@ -280,55 +253,27 @@ public final class LanguageModel implements AutoCloseable {
      * @throws IOException if there is no tokenizer or no usable chat template
      */
     public ChatPrompt chat() throws IOException {
-        return ChatPrompt.of(tokenizer(), chatTemplate());
+        return conventions.chat(tokenizer());
     }
 
     /** Switches to the plain prompt format. Call this before sharing the model with another thread. */
     public void usePlainFormat() throws IOException {
-        templateOverride = Optional.of(TemplateRule.plain(tokenizer()));
+        useTemplate(TemplateRule.plain(tokenizer()));
     }
 
     /** Switches to another chat template. Call this before sharing the model with another thread. */
-    public void useTemplate(ChatTemplateText template) {
-        templateOverride = Optional.of(template);
+    public void useTemplate(ChatTemplateText template) throws IOException {
+        conventions = conventions.withTemplate(template, tokenizer());
     }
 
     /** The fixed set of answers that the model was fine-tuned on, or empty if it has none. */
     public List<String> classes() {
-        return trainedPrompt.map(TrainedChatFormat::classes).orElse(List.of());
+        return conventions.classes();
     }
 
-    /** The Jinja source of {@link #chat}, or empty if neither training nor the tokenizer provides one. */
-    public Optional<ChatTemplateText> chatTemplate() throws IOException {
-        return templateOverride.isPresent() ? templateOverride : template(tokenizer(), trainedPrompt);
-    }
-
-    private static Optional<ChatTemplateText> template(
-            Tokenizer loadedTokenizer, Optional<TrainedChatFormat> trainedPrompt) throws IOException {
-        return trainedPrompt.isEmpty()
-                ? TemplateRule.forPretrainedModel(loadedTokenizer)
-                : trainedPrompt.map(TrainedChatFormat::template);
-    }
-
-    private static Optional<ChatTemplateText> withThinking(
-            Tokenizer loadedTokenizer, Optional<TrainedChatFormat> trainedPrompt, Thinking thinking)
-            throws IOException {
-        Optional<ChatTemplateText> modelTemplate = template(loadedTokenizer, trainedPrompt);
-        if (modelTemplate.isEmpty() && thinking == Thinking.ON) {
-            throw new InvalidTokenizer(
-                    loadedTokenizer + " has no chat template, so there is no thinking to turn on: omit --thinking");
-        }
-        return modelTemplate.isEmpty()
-                ? modelTemplate
-                : Optional.of(ThinkingRule.apply(modelTemplate.get(), thinking, "--thinking"));
-    }
-
-    /**
-     * Whether the model was fine-tuned with Steelworks. If so, {@link #chat} uses the default system message from
-     * training.
-     */
-    public boolean isFineTuned() {
-        return trainedPrompt.isPresent();
+    /** The model's conventions, with the user's overrides. */
+    public ModelConventions conventions() {
+        return conventions;
     }
 
     public boolean hasTokenizer() {

@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
@@ -29,7 +28,6 @@ import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.gpu.tensor.FlatVectors;
-import org.steelworks.text.tokens.SpecialTokens;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -38,7 +36,7 @@ import org.steelworks.text.tokens.Tokenizer;
  * model. Not thread-safe.
  */
 public final class ModelFolder implements Closeable {
-    private static final String TOKENIZER = "tokenizer";
+    static final String TOKENIZER = "tokenizer";
     private static final List<String> TOKENIZER_FILES = List.of("tokenizer.json", "vocab.json");
 
     private final String name;
@@ -290,38 +288,6 @@ public final class ModelFolder implements Closeable {
         return spec;
     }
 
-    /**
-     * Returns the spec with token ids that fit a tokenizer. A run that did not take its ids from shards has those of its
-     * {@code config.json}, or its family's defaults, which may be ordinary tokens.
-     */
-    public ModelSpec specFor(Tokenizer tokenizer) throws IOException {
-        SpecialTokens special = tokenizer.specialTokens();
-        if (huggingFaceDir != null || spec.hasRecordedIds() || special.eos().isEmpty()) {
-            return spec;
-        }
-        IntPredicate isSpecial =
-                id -> special.byText().containsValue(id) || id == special.eos().getAsInt();
-        return spec.toBuilder()
-                .tokenIds(
-                        spec.bosId() < 0 || isSpecial.test(spec.bosId())
-                                ? spec.bosId()
-                                : tokenizer.bos().orElse(-1),
-                        isSpecial.test(spec.eosId())
-                                ? spec.eosId()
-                                : special.eos().getAsInt())
-                .build();
-    }
-
-    /** Like {@link #specFor(Tokenizer)}, for a tokenizer's folder, which may be null. */
-    public ModelSpec specFor(Path tokenizer) throws IOException {
-        if (tokenizer == null || huggingFaceDir != null || spec.hasRecordedIds()) {
-            return spec;
-        }
-        try (Tokenizer opened = Tokenizer.open(tokenizer)) {
-            return specFor(opened);
-        }
-    }
-
     /** Notes for the user, one sentence each, for example about newer checkpoints that were skipped. */
     public List<String> notes() {
         return List.copyOf(notes);
@@ -337,9 +303,11 @@ public final class ModelFolder implements Closeable {
 
     /** The folder of the tokenizer stored with the model, if any. */
     public Optional<Path> tokenizer() {
-        return tokenizerPaths.stream()
-                .filter(path -> TOKENIZER_FILES.stream().anyMatch(file -> Files.isRegularFile(path.resolve(file))))
-                .findFirst();
+        return tokenizerPaths.stream().filter(ModelFolder::hasTokenizer).findFirst();
+    }
+
+    static boolean hasTokenizer(Path folder) {
+        return TOKENIZER_FILES.stream().anyMatch(file -> Files.isRegularFile(folder.resolve(file)));
     }
 
     /** Whether the model's files, or those of an adapter's base, store every matrix in bf16. */

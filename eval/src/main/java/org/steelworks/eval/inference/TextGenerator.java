@@ -1,7 +1,8 @@
 package org.steelworks.eval.inference;
 
 import java.io.IOException;
-import java.util.LinkedHashSet;
+import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -46,7 +47,7 @@ public record TextGenerator(LanguageModel model) {
      *
      * @param promptIds the tokenized prompt
      * @param ids the generated tokens, including the stop token
-     * @param text the generated text without special tokens, or empty if the model has no tokenizer
+     * @param text the generated text without its end token and special tokens, or empty if the model has no tokenizer
      * @param finishReason the finish reason
      */
     public record Result(
@@ -57,22 +58,11 @@ public record TextGenerator(LanguageModel model) {
         }
     }
 
-    /** The tokens that end an answer: the tokenizer's eos and pad, and the end tokens of the model's configuration. */
+    /** Returns the stop tokens for a plain text. */
     public Set<Integer> defaultStopIds() throws IOException {
-        Set<Integer> stops = new LinkedHashSet<>();
-        if (model.hasTokenizer()) {
-            Tokenizer tokenizer = model.tokenizer();
-            tokenizer.specialTokens().eos().ifPresent(stops::add);
-            tokenizer.specialTokens().pad().ifPresent(stops::add);
-        }
-
-        stops.addAll(model.eosTokenIds());
-        if (model.isFineTuned() && model.hasTokenizer()) {
-            // the exported model lists this token as an end token, so it also applies to prompts formatted by the
-            // client
-            model.chat().endToken().ifPresent(stops::add);
-        }
-        return stops;
+        return model.hasTokenizer()
+                ? model.conventions().textStops(model.tokenizer())
+                : model.conventions().listedEnds();
     }
 
     /**
@@ -89,11 +79,21 @@ public record TextGenerator(LanguageModel model) {
         return generateWith(Detokenizer.forContinuation(model.tokenizer()), ids, settings, onText, cancelled);
     }
 
-    /** Returns the stop tokens for chat: the {@link #defaultStopIds} and the template's end-of-turn token. */
+    /**
+     * Returns the stop tokens for chat.
+     *
+     * @throws IOException if the model cannot chat
+     */
     public Set<Integer> chatStopIds() throws IOException {
-        Set<Integer> stops = new LinkedHashSet<>(defaultStopIds());
-        model.chat().endToken().ifPresent(stops::add);
-        return stops;
+        model.chat();
+        return model.conventions().chatStops(model.tokenizer());
+    }
+
+    /** The model's end tokens among those at which a request stops. Any other stop token belongs to the text. */
+    private Set<Integer> endTokens(Settings settings) throws IOException {
+        Set<Integer> ends = new HashSet<>(settings.stopIds());
+        ends.retainAll(model.conventions().chatStops(model.tokenizer()));
+        return ends;
     }
 
     /** Tokenizes a conversation as the prompt for the next answer. */
@@ -125,7 +125,8 @@ public record TextGenerator(LanguageModel model) {
             BooleanSupplier cancelled)
             throws IOException {
         StringBuilder text = new StringBuilder();
-        TextStream stream = new TextStream(model.tokenizer(), detokenizer, onText.andThen(text::append));
+        TextStream stream =
+                new TextStream(model.tokenizer(), detokenizer, endTokens(settings), onText.andThen(text::append));
         Result result = generate(prompt, settings, stream, cancelled);
         return new Result(result.promptIds(), result.ids(), text.toString(), result.finishReason());
     }
@@ -133,8 +134,10 @@ public record TextGenerator(LanguageModel model) {
     /** Generates a completion for an already tokenized prompt. */
     public Result generateFromIds(int[] prompt, Settings settings, Consumer<String> onText, BooleanSupplier cancelled)
             throws IOException {
-        Generator.TokenListener listener =
-                model.hasTokenizer() ? new TextStream(model.tokenizer(), onText) : Generator.TokenListener.NEVER_STOP;
+        Generator.TokenListener listener = model.hasTokenizer()
+                ? new TextStream(
+                        model.tokenizer(), new Detokenizer(model.tokenizer(), true), endTokens(settings), onText)
+                : Generator.TokenListener.NEVER_STOP;
         return generate(prompt, settings, listener, cancelled);
     }
 
@@ -149,18 +152,22 @@ public record TextGenerator(LanguageModel model) {
         if (listener instanceof TextStream stream) {
             stream.flush();
         }
-        String text = model.hasTokenizer() ? text(ids) : "";
+        String text = model.hasTokenizer() ? text(ids, endTokens(settings)) : "";
         return new Result(boxed(prompt), boxed(ids), text, completion.finishReason());
     }
 
-    /** The text of generated tokens. Special tokens are left out, except for the tags of a reasoning block. */
-    public String text(int[] ids) throws IOException {
-        return text(model.tokenizer(), ids);
+    /** The text of generated tokens, without the last one if it is one of {@code endTokens}. */
+    public String text(int[] ids, Set<Integer> endTokens) throws IOException {
+        return text(model.tokenizer(), ids, ids.length > 0 && endTokens.contains(ids[ids.length - 1]));
     }
 
-    /** Like {@link #text(int[])}, without a model. */
-    public static String text(Tokenizer tokenizer, int[] ids) {
-        return TextStream.decode(tokenizer, ids);
+    /**
+     * The text of generated tokens. Special tokens are left out, except for the tags of a reasoning block.
+     *
+     * @param hasEndToken whether the last token ended the answer. It is then no text, even if it is not special
+     */
+    public static String text(Tokenizer tokenizer, int[] ids, boolean hasEndToken) {
+        return TextStream.decode(tokenizer, hasEndToken ? Arrays.copyOf(ids, ids.length - 1) : ids);
     }
 
     private void checkIds(int[] prompt) {

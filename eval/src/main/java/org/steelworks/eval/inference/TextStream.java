@@ -1,6 +1,7 @@
 package org.steelworks.eval.inference;
 
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.steelworks.gpu.generate.Completion;
@@ -8,18 +9,21 @@ import org.steelworks.gpu.generate.Generator;
 import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Streams the text of an answer during generation. Omits special tokens except the reasoning tags. */
+/** Streams the text of an answer during generation. Omits its end token, and special tokens except the reasoning tags. */
 final class TextStream implements Generator.TokenListener {
     private final Tokenizer tokenizer;
     private final List<String> tags;
     private final Detokenizer detokenizer;
+    private final Set<Integer> endTokens;
     private final Consumer<String> onText;
 
     TextStream(Tokenizer tokenizer, Consumer<String> onText) {
-        this(tokenizer, new Detokenizer(tokenizer, true), onText);
+        this(tokenizer, new Detokenizer(tokenizer, true), Set.of(), onText);
     }
 
-    TextStream(Tokenizer tokenizer, Detokenizer detokenizer, Consumer<String> onText) {
+    /** @param endTokens tokens at which generation stops, so that each can only be the last */
+    TextStream(Tokenizer tokenizer, Detokenizer detokenizer, Set<Integer> endTokens, Consumer<String> onText) {
+        this.endTokens = endTokens;
         this.tokenizer = tokenizer;
         this.tags = tags(tokenizer);
         this.detokenizer = detokenizer;
@@ -28,7 +32,9 @@ final class TextStream implements Generator.TokenListener {
 
     @Override
     public boolean onToken(Completion.Token token) {
-        add(token.id());
+        if (!endTokens.contains(token.id())) {
+            add(token.id());
+        }
         return true;
     }
 

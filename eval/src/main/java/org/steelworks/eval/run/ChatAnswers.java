@@ -118,7 +118,7 @@ final class ChatAnswers {
      */
     static List<ChatMessage> conversation(LanguageModel model, String question) {
         ChatMessage user = new ChatMessage("user", question);
-        return model.isFineTuned() ? List.of(user) : List.of(SYSTEM, user);
+        return model.conventions().isFineTuned() ? List.of(user) : List.of(SYSTEM, user);
     }
 
     /**
@@ -148,7 +148,7 @@ final class ChatAnswers {
             } else {
                 int[] ids = completion.ids();
                 boolean ended = ids.length > 0 && settings.stopIds().contains(ids[ids.length - 1]);
-                putResponse(question, settings.maxNewTokens(), generator.text(ids), ended, line);
+                putResponse(question, settings.maxNewTokens(), generator.text(ids, settings.stopIds()), ended, line);
                 if (question.endsInReasoningBlock) {
                     line.put(STARTS_IN_REASONING, true);
                 }

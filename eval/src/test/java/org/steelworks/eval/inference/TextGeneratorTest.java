@@ -136,10 +136,11 @@ class TextGeneratorTest {
                             .decode(ints(chat(customModel, "hi").promptIds()), false))
                     .isEqualTo(
                             "<|im_start|>system\nMoo.<|im_end|>\n<|im_start|>user\nhi<|im_end|>\n<|im_start|>assistant\n");
+        }
 
-            Files.writeString(
-                    customFolder.resolve("chat_template.jinja"),
-                    "{% for m in messages %}[{{ m.content }}]{% endfor %}");
+        Files.writeString(
+                customFolder.resolve("chat_template.jinja"), "{% for m in messages %}[{{ m.content }}]{% endfor %}");
+        try (LanguageModel customModel = LanguageModel.load(customFolder, null, ModelDevice.cpu(1))) {
             assertThat(customModel
                             .tokenizer()
                             .decode(ints(chat(customModel, "hi").promptIds()), false))

@@ -87,7 +87,8 @@ public final class TemplateRule {
         return new ChatTemplateText("data.template plain", tokens + PLAIN, Map.of());
     }
 
-    private static boolean hasChatMl(Tokenizer tokenizer) {
+    /** Whether both markers of ChatML are tokens, special or not. */
+    public static boolean hasChatMl(Tokenizer tokenizer) {
         return tokenizer.encode(ChatTemplate.START).length == 1 && tokenizer.encode(ChatTemplate.END).length == 1;
     }
 

@@ -20,7 +20,6 @@ import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.inference.ModelSize;
 import org.steelworks.eval.inference.SharedGenerator;
-import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.text.chat.CallFormat;
 import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.ReasoningTags;
@@ -38,6 +37,7 @@ final class ServedModel implements AutoCloseable {
     private final GenerationDefaults defaults;
     private final TokenLabels labels;
     private final Set<Integer> stopTokenIds;
+    private final Set<Integer> chatStopTokenIds;
     /** Null if the model does not support chat. */
     private final ChatPrompt chat;
     /** Why chat is unsupported, or empty if it is supported. */
@@ -60,7 +60,8 @@ final class ServedModel implements AutoCloseable {
         this.generator = generator;
         this.defaults = defaults;
         this.labels = new TokenLabels(model.tokenizer());
-        this.stopTokenIds = new TextGenerator(model).defaultStopIds();
+        this.stopTokenIds = model.conventions().textStops(model.tokenizer());
+        this.chatStopTokenIds = Set.copyOf(model.conventions().chatStops(model.tokenizer()));
         ChatPrompt chatPrompt = null;
         String reason = "";
         try {
@@ -94,7 +95,9 @@ final class ServedModel implements AutoCloseable {
                 return new ServedModel(
                         model,
                         generator,
-                        usesClasses ? GenerationDefaults.GREEDY : GenerationDefaults.of(choice.path(), choice.base()),
+                        usesClasses
+                                ? GenerationDefaults.GREEDY
+                                : model.conventions().sampling(),
                         KvCacheRule.maxContextLength(model.size(), generatorLimits.kvCacheBudgetBytes()),
                         usesClasses);
             } catch (IOException | RuntimeException e) {
@@ -128,7 +131,7 @@ final class ServedModel implements AutoCloseable {
     }
 
     Optional<ChatTemplateText> chatTemplate() throws IOException {
-        return model.chatTemplate();
+        return model.conventions().promptTemplate(model.tokenizer());
     }
 
     /** Returns the stop tokens for text completions. */
@@ -138,9 +141,7 @@ final class ServedModel implements AutoCloseable {
 
     /** Returns the stop tokens for chat completions. */
     Set<Integer> chatStopTokenIds() {
-        Set<Integer> all = new HashSet<>(stopTokenIds);
-        chat.endToken().ifPresent(all::add);
-        return all;
+        return chatStopTokenIds;
     }
 
     /** Returns why chat is unsupported, or an empty string if it is supported. */

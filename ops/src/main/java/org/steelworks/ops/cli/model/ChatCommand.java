@@ -101,9 +101,10 @@ public final class ChatCommand implements Callable<Integer> {
                     classes.isEnabled() ? Optional.of(ClassConstraint.of(languageModel)) : Optional.empty();
             TextGenerator.Settings settings = new TextGenerator.Settings(
                     maxNewTokens,
-                    classes.isEnabled()
-                            ? sampling.of(GenerationDefaults.GREEDY)
-                            : sampling.of(model.path(), base.folder()),
+                    sampling.of(
+                            classes.isEnabled()
+                                    ? GenerationDefaults.GREEDY
+                                    : languageModel.conventions().sampling()),
                     generator.chatStopIds());
             if (input.isInteractive()) {
                 err().println("/help lists commands, Ctrl-C stops an answer, Ctrl-D exits");

@@ -20,7 +20,6 @@ import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.gpu.generate.Completion;
-import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
@@ -117,7 +116,7 @@ public final class GenerateCommand implements Callable<Integer> {
                     CommandFailure.USAGE,
                     "--thinking is a setting of the chat template: use it with --chat and --prompt");
         }
-        Sampling samplingSettings = sampling.of(model.path(), base.folder());
+        sampling.check();
         List<int[]> prompts = prompt.ids == null ? List.of() : PromptIds.read(prompt.ids);
         ModelChoice choice = new ModelChoice(model.path(), tokenizer, base.folder(), thinking.mode());
         try (LanguageModel languageModel = LanguageModel.load(choice, device.modelDeviceOnAllCores())) {
@@ -126,8 +125,8 @@ public final class GenerateCommand implements Callable<Integer> {
             Set<Integer> stops = ignoreEos ? Set.of() : chat ? generator.chatStopIds() : generator.defaultStopIds();
             Set<Integer> allStops = new HashSet<>(stops);
             allStops.addAll(stopIds);
-            TextGenerator.Settings settings =
-                    new TextGenerator.Settings(maxNewTokens, samplingSettings, Set.copyOf(allStops));
+            TextGenerator.Settings settings = new TextGenerator.Settings(
+                    maxNewTokens, sampling.of(languageModel.conventions().sampling()), Set.copyOf(allStops));
             if (prompt.ids == null) {
                 continueText(generator, settings, languageModel.spec());
             } else {

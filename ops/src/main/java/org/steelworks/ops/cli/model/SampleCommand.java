@@ -16,6 +16,7 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelChoice;
+import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.cli.console.CommandFailure;
@@ -141,7 +142,9 @@ public final class SampleCommand implements Callable<Integer> {
                 : SamplePrompts.read(prompts, columns.byRole(), rewardSpec);
         read.report().forEach(spec.commandLine().getErr()::println);
         List<SamplePrompts.Row> rows = read.rows();
-        Sampling samplingSettings = sampling.of(model.path(), base.folder());
+        sampling.check();
+        ModelConventions conventions = conventions();
+        Sampling samplingSettings = sampling.of(conventions.sampling());
         ModelChoice choice = new ModelChoice(model.path(), tokenizer, base.folder(), Thinking.AUTO);
         new SampleSettings(
                         choice,
@@ -158,7 +161,7 @@ public final class SampleCommand implements Callable<Integer> {
             languageModel.notes().forEach(spec.commandLine().getErr()::println);
             new RejectionSampler(
                             languageModel,
-                            tokenizerFolder(),
+                            conventions.tokenizer().orElse(model.path()),
                             new RejectionSampler.Settings(completions, maxNewTokens, samplingSettings, rewardSpec),
                             this::printWarning)
                     .write(rows, out, (done, line) -> printProgress(done, rows.size(), line));
@@ -180,12 +183,9 @@ public final class SampleCommand implements Callable<Integer> {
         }
     }
 
-    private Path tokenizerFolder() throws IOException {
-        if (tokenizer != null) {
-            return tokenizer;
-        }
+    private ModelConventions conventions() throws IOException {
         try (ModelFolder folder = ModelFolder.open(model.path(), base.folder())) {
-            return folder.tokenizer().orElse(model.path());
+            return ModelConventions.of(folder, tokenizer);
         }
     }
 

@@ -1,7 +1,5 @@
 package org.steelworks.ops.cli.model;
 
-import java.io.IOException;
-import java.nio.file.Path;
 import java.util.Optional;
 import org.steelworks.eval.inference.GenerationDefaults;
 import org.steelworks.gpu.generate.LogitAdjustments;
@@ -47,9 +45,9 @@ final class SamplingOptions {
     @Option(names = "--seed", paramLabel = "N", description = "Random seed for sampling (default: ${DEFAULT-VALUE}).")
     private long seed;
 
-    /** @param base replaces the base model of an adapter, or null */
-    Sampling of(Path model, Path base) throws IOException {
-        return of(greedy ? GenerationDefaults.GREEDY : GenerationDefaults.of(model, base));
+    /** Refuses wrong options before a model is loaded. */
+    void check() {
+        of(GenerationDefaults.GREEDY);
     }
 
     Sampling of(GenerationDefaults defaults) {

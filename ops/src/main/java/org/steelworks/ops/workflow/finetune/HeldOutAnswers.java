@@ -274,7 +274,8 @@ record HeldOutAnswers(
                     int[] ids = collector.await();
                     answers.add(new Answer(
                             questionIndexes.get(answers.size()),
-                            FinalAnswer.withOpeningTag(textGenerator.text(ids), collector.startsInReasoning),
+                            FinalAnswer.withOpeningTag(
+                                    textGenerator.text(ids, stopTokenIds), collector.startsInReasoning),
                             ids.length,
                             Math.exp(collector.logProb)));
                 }

@@ -30,7 +30,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
-import org.steelworks.ops.run.finetune.CompletionScorer;
+import org.steelworks.ops.run.finetune.RolloutEnds;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.recipe.RunRecipes;
 import org.steelworks.ops.serve.Serving;
@@ -216,8 +216,7 @@ public class PromptConsistencyTest {
 
         RunSpec.Training prepared = TuningRun.prepare(spec, Files.createDirectories(folder.resolve("run")));
 
-        assertThat(CompletionScorer.eosTokenIds(Path.of(prepared.model().init())))
-                .containsExactlyInAnyOrder(259, 261);
+        assertThat(RolloutEnds.implied(Path.of(prepared.model().init()))).containsExactlyInAnyOrder(259, 261);
     }
 
     public static Recipe read(Path recipe, List<String> overrides) {

@@ -20,10 +20,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.checkpoint.gguf.GgufVocabulary;
 import org.steelworks.checkpoint.gguf.GgufVocabulary.Kind;
 import org.steelworks.checkpoint.gguf.GgufVocabulary.Token;
-import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.finetune.example.TemplateRule;
+import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.text.bpe.WordSplit;
@@ -94,10 +94,12 @@ class GgufFilesTest {
                 .text();
         ObjectNode generation = JsonNodeFactory.instance.objectNode();
         generation.putArray("eos_token_id").add(7).add(9999);
-        InferenceDefaults inferenceDefaults =
-                new InferenceDefaults(new InferenceDefaults.Chat(template, "<|im_end|>", 261, List.of()), generation);
+        Path model = TinyModel.write(folder.resolve("model"));
+        Files.writeString(model.resolve("generation_config.json"), generation.toString());
+        Files.writeString(model.resolve("chat_template.jinja"), template);
 
-        GgufTokenizer tokenizer = GgufTokenizer.read(TinyModel.tokenizer(), spec, inferenceDefaults);
+        GgufTokenizer tokenizer =
+                GgufTokenizer.read(spec, ModelConventions.read(model, null).withTokenizer(model, spec));
 
         GgufVocabulary vocabulary = tokenizer.vocabulary();
         assertThat(vocabulary.chatTemplate()).isEqualTo(template);
@@ -117,7 +119,8 @@ class GgufFilesTest {
         String template = "{{ bos_token }}{{ messages[0].content }}";
         Files.writeString(model.resolve("chat_template.jinja"), template);
 
-        GgufTokenizer tokenizer = GgufTokenizer.read(model, ModelImport.readSpec(model), InferenceDefaults.PRETRAINED);
+        GgufTokenizer tokenizer =
+                GgufTokenizer.read(ModelImport.readSpec(model), ModelConventions.ofFiles(model, null));
 
         assertThat(tokenizer.vocabulary().chatTemplate()).isEqualTo("{%- set bos_token = '' %}\n" + template);
     }

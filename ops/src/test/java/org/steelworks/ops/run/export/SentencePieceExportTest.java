@@ -16,8 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.checkpoint.gguf.GgufVocabulary;
-import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelImport;
+import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.testkit.TinyModel;
 
@@ -108,7 +108,7 @@ class SentencePieceExportTest {
 
     private GgufTokenizer read(String jsonOverride) throws IOException {
         Path model = model(jsonOverride);
-        return GgufTokenizer.read(model, ModelImport.readSpec(model), InferenceDefaults.PRETRAINED);
+        return GgufTokenizer.read(ModelImport.readSpec(model), ModelConventions.ofFiles(model, null));
     }
 
     private Path model(String jsonOverride) throws IOException {

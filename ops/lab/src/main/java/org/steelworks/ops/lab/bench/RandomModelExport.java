@@ -6,7 +6,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.steelworks.checkpoint.gguf.GgufType;
-import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
@@ -14,6 +13,7 @@ import org.steelworks.core.io.Resources;
 import org.steelworks.core.model.ParameterInit;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
+import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.run.export.GgufFiles;
 
@@ -57,8 +57,7 @@ final class RandomModelExport {
                         Optional.empty(),
                         opened,
                         opened.source(),
-                        model,
-                        InferenceDefaults.PRETRAINED,
+                        ModelConventions.of(opened, null),
                         GgufType.F32,
                         file);
             }

@@ -14,7 +14,7 @@ import org.steelworks.checkpoint.catalog.NewerCopy;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.StatePart;
 import org.steelworks.checkpoint.huggingface.ExportFile;
-import org.steelworks.checkpoint.huggingface.InferenceDefaults;
+import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.ModelWrapper;
@@ -22,15 +22,15 @@ import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.digest.Digest128;
-import org.steelworks.core.family.WrapperFamily;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.tensor.DType;
+import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.eval.inference.ModelFolder;
-import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.remote.hub.RecordedModels;
 import org.steelworks.ops.run.export.ExportDetails;
 import org.steelworks.ops.run.export.RunWrapper;
 import org.steelworks.ops.run.files.AuditFile;
+import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.start.RunLicence;
 import org.steelworks.ops.run.start.RunTokenizer;
 import org.steelworks.ops.run.trust.ModelTrust;
@@ -97,14 +97,15 @@ record ModelFiles(String title, DType dtype, Long wantedStep, Map<String, String
                 .ifPresent(contents::warn);
         Path tokenizer = run.resolve(RunTokenizer.FOLDER);
         run.files(tokenizer, 1);
-        InferenceDefaults usage = InferenceDefaults.PRETRAINED;
+
         if (ExportDetails.hasTokenizer(tokenizer)) {
             model.checkTokenizer(tokenizer);
-            usage = usage(contents, archiveDir, run, tokenizer);
+
         } else {
             contents.note(archiveDir + ": the model has no tokenizer, because the job's folder has none");
             tokenizer = null;
         }
+        ModelConventions conventions = conventions(contents, archiveDir, run, model);
         run.files(run.resolve(RunLicence.FOLDER), 1);
         run.files(run.resolve(RunInputCopies.TEACHERS), 3);
         ModelLicence licence = RunLicence.insideRun(run.root(), model.spec()).orElseGet(() -> {
@@ -124,30 +125,32 @@ record ModelFiles(String title, DType dtype, Long wantedStep, Map<String, String
                 throw new DamagedCheckpoints.Damage(identity, e);
             }
         };
-        if (WrapperFamily.canHold(model.spec())) {
-            run.files(run.resolve(RunInputCopies.INITIAL_MODEL_FOLDER), 1);
-        }
+
         Optional<ModelWrapper> wrapper = RunWrapper.find(
                 model.source(),
                 model.spec(),
                 run.root(),
                 new RecordedModels(confined).hub(),
                 note -> contents.note(archiveDir + ": " + note));
-        for (ExportFile file : new ModelExport(settings, usage, wrapper).files(model.specFor(tokenizer), weights)) {
+        for (ExportFile file : new ModelExport(settings, conventions.forExport(), wrapper)
+                .files(conventions.withTokenIds(model.spec()), weights)) {
             contents.add(archiveDir, file, file.name().endsWith(".safetensors") ? identity : digest(file));
         }
     }
 
-    private static InferenceDefaults usage(ArchiveContents contents, String archiveDir, JobFolder run, Path tokenizer)
-            throws IOException {
+    private static ModelConventions conventions(
+            ArchiveContents contents, String archiveDir, JobFolder run, ModelFolder model) throws IOException {
         boolean recorded = Files.exists(run.resolve("examples/prompt.json"));
         run.resolve("examples/rows.json");
-        Optional<TrainedChatFormat> prompt = TrainedChatFormat.insideRun(tokenizer);
-        if (prompt.isPresent() && !recorded) {
+        run.resolve(RunFolder.RECIPE);
+        run.resolve(InitialModelOrigin.FILE);
+        run.files(run.resolve(RunInputCopies.INITIAL_MODEL_FOLDER), 1);
+        ModelConventions conventions = ModelConventions.insideRun(run.root(), model.spec());
+        if (conventions.isFineTuned() && !recorded) {
             contents.note(archiveDir + ": generation_config.json has default settings, because an earlier version of"
                     + " Steelworks did not copy those of the starting model into the job's folder");
         }
-        return prompt.isEmpty() ? InferenceDefaults.PRETRAINED : prompt.get().usage(tokenizer);
+        return conventions;
     }
 
     private static String identity(CheckpointFolder checkpoint) {

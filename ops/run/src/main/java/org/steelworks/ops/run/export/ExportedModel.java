@@ -14,28 +14,33 @@ import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.eval.inference.ModelFolder;
 
 /** What every format of an export writes: an opened model after its {@link ModelEdits}. Not thread-safe. */
 final class ExportedModel implements Closeable {
     private final Path path;
+    private final boolean isTokenizerNamed;
     private final Consumer<String> log;
     private final List<String> changes = new ArrayList<>();
     private final List<Closeable> resources = new ArrayList<>();
     private ModelFolder model;
-    private Path tokenizer;
+    private ModelConventions conventions;
     private ModelLicence licence;
     private Optional<Trust> trust;
 
     /**
      * @param model stays open when this is closed
      * @param path the folder that the model was opened from
-     * @param tokenizer its tokenizer's folder, or null if none was found
+     * @param isTokenizerNamed whether the user chose the tokenizer of the conventions
      */
-    ExportedModel(ModelFolder model, Path path, Path tokenizer, Consumer<String> log) throws IOException {
+    ExportedModel(
+            ModelFolder model, Path path, ModelConventions conventions, boolean isTokenizerNamed, Consumer<String> log)
+            throws IOException {
         this.model = model;
         this.path = path;
-        this.tokenizer = tokenizer;
+        this.conventions = conventions;
+        this.isTokenizerNamed = isTokenizerNamed;
         this.log = log;
         this.licence = ExportDetails.licence(model, path, log);
         this.trust = ExportDetails.trust(model, path, log);
@@ -45,11 +50,10 @@ final class ExportedModel implements Closeable {
     void edit(ModelEdits edits, Path base) throws IOException {
         // These two can refuse their input before the models of a mean are read.
         Optional<ModelSpec> pruned = edits.layers().map(layers -> layers.apply(model.spec()));
-        Optional<NewTokens> tokens = Optional.empty();
-        if (edits.tokens().isPresent()) {
-            tokens = Optional.of(NewTokens.read(edits.tokens().get(), tokenizer, model, log));
-        }
         if (edits.averages()) {
+            if (edits.tokens().isPresent()) {
+                NewTokens.read(edits.tokens().get(), tokenizer(), model, note -> {});
+            }
             average(edits, base);
         }
         if (pruned.isPresent()) {
@@ -58,15 +62,19 @@ final class ExportedModel implements Closeable {
                     + pruned.get().layers() + " of " + model.spec().layers());
             model = model.derive(pruned.get(), layers.apply(model.spec(), model.source()), model.provenance());
         }
-        if (tokens.isPresent()) {
-            tokenizer = scratchFolder();
-            model = tokens.get().addTo(model, tokenizer);
-            describe(tokens.get().description());
+        if (edits.tokens().isPresent()) {
+            // A mean may have the tokenizer files of another part.
+            NewTokens tokens = NewTokens.read(edits.tokens().get(), tokenizer(), model, log);
+            Path extended = scratchFolder();
+            model = tokens.addTo(model, extended);
+            conventions = conventions.withTokenizer(extended, model.spec());
+            describe(tokens.description());
         }
     }
 
     private void average(ModelEdits edits, Path base) throws IOException {
-        ModelAverage average = new ModelAverage(model, tokenizer, licence, trust, scratchFolder(), log);
+        ModelAverage average =
+                new ModelAverage(model, conventions, isTokenizerNamed, licence, trust, scratchFolder(), log);
         resources.add(0, average);
         if (edits.averageLast().isPresent()) {
             average.addEarlierCheckpoints(edits.averageLast().get(), base);
@@ -75,6 +83,7 @@ final class ExportedModel implements Closeable {
             average.add(other, base);
         }
         model = average.mean();
+        conventions = average.conventions();
         licence = average.licence();
         trust = Optional.of(average.trust());
         average.description().forEach(this::describe);
@@ -97,7 +106,11 @@ final class ExportedModel implements Closeable {
 
     /** Null if the export has no tokenizer. */
     Path tokenizer() {
-        return tokenizer;
+        return conventions.tokenizer().orElse(null);
+    }
+
+    ModelConventions conventions() {
+        return conventions;
     }
 
     ModelLicence licence() {

@@ -21,13 +21,13 @@ import org.steelworks.checkpoint.gguf.GgufArchitecture;
 import org.steelworks.checkpoint.gguf.GgufExport;
 import org.steelworks.checkpoint.gguf.GgufType;
 import org.steelworks.checkpoint.gguf.GgufVocabulary;
-import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.Store;
 import org.steelworks.core.device.Trust;
+import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.run.trust.TrustText;
 
@@ -51,7 +51,6 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
      * I/O.
      *
      * @param trust empty for a model that no known run has trained
-     * @param tokenizer the tokenizer folder, or null if none was found
      * @param target the file to create, which must not exist
      * @throws FormatException if llama.cpp cannot run the model or its tokenizer
      */
@@ -61,13 +60,12 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
             Optional<Trust> trust,
             ModelFolder model,
             WeightSource weights,
-            Path tokenizer,
-            InferenceDefaults usage,
+            ModelConventions conventions,
             GgufType type,
             Path target)
             throws IOException {
         GgufArchitecture architecture = GgufArchitecture.of(model.spec());
-        if (tokenizer == null) {
+        if (conventions.tokenizer().isEmpty()) {
             throw new NoSuchFileException("a GGUF file needs a tokenizer, and none was found for " + model.name()
                     + ": give one with --tokenizer");
         }
@@ -78,9 +76,10 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
             throw new FormatException("a Modelfile cannot name a file with a quotation mark or an invisible character:"
                     + " choose another name for --out");
         }
-        GgufTokenizer ggufTokenizer = GgufTokenizer.read(tokenizer, model.specFor(tokenizer), usage);
+        GgufTokenizer ggufTokenizer = GgufTokenizer.read(conventions.withTokenIds(model.spec()), conventions);
         List<String> notes = new ArrayList<>(ggufTokenizer.notes());
-        byte[] text = (modelfile(name, ggufTokenizer, usage.generationConfig()) + licenceCommands(licence, notes))
+        byte[] text = (modelfile(name, ggufTokenizer, conventions.forExport().generationConfig())
+                        + licenceCommands(licence, notes))
                 .getBytes(StandardCharsets.UTF_8);
         Path modelfile = modelfilePath(file, text);
 
@@ -139,12 +138,9 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
                 vocabulary.chatTemplate() == null ? Optional.of("{{ .Prompt }}") : ggufTokenizer.ollamaTemplate();
         template.ifPresent(
                 goTemplate -> text.append("TEMPLATE \"\"\"").append(goTemplate).append("\"\"\"\n"));
-        vocabulary.eosTokenIds().stream()
-                .map(vocabulary.tokens()::get)
-                .filter(token -> token.kind() == GgufVocabulary.Kind.CONTROL)
-                .filter(token -> !UNQUOTABLE.matcher(token.text()).find())
-                .forEach(token ->
-                        text.append("PARAMETER stop \"").append(token.text()).append("\"\n"));
+        ggufTokenizer.stops().stream()
+                .filter(stop -> !UNQUOTABLE.matcher(stop).find())
+                .forEach(stop -> text.append("PARAMETER stop \"").append(stop).append("\"\n"));
         JsonNode settings = generation == null ? JsonNodeFactory.instance.objectNode() : generation;
         if (settings.path("do_sample").asBoolean(true)) {
             for (String key : List.of("temperature", "top_k", "top_p", "min_p")) {

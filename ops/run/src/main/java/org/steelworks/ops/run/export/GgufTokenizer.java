@@ -2,13 +2,13 @@ package org.steelworks.ops.run.export;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,16 +18,13 @@ import org.steelworks.checkpoint.gguf.GgufSegmentation;
 import org.steelworks.checkpoint.gguf.GgufVocabulary;
 import org.steelworks.checkpoint.gguf.GgufVocabulary.Kind;
 import org.steelworks.checkpoint.gguf.GgufVocabulary.Token;
-import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.core.family.GgufMapping;
 import org.steelworks.core.family.ModelFamilies;
-import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.finetune.example.TemplateRule;
+import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.text.bpe.Vocabulary;
-import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.chat.ModelTemplate;
-import org.steelworks.text.chat.SpecialTokenMatcher;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.Tokenizer;
@@ -37,17 +34,23 @@ import org.steelworks.text.tokens.TokenizerDefinition;
  * A tokenizer and chat template converted for llama.cpp and Ollama.
  *
  * @param ollamaTemplate empty if the model has no chat template, or if it cannot be translated
+ * @param stops the texts of the end tokens, for the Modelfile
  * @param notes warnings about behaviour that will differ in llama.cpp or Ollama, one sentence each
  */
 record GgufTokenizer(
-        GgufVocabulary vocabulary, Optional<String> ollamaTemplate, StrippingRule stripping, List<String> notes) {
+        GgufVocabulary vocabulary,
+        Optional<String> ollamaTemplate,
+        List<String> stops,
+        StrippingRule stripping,
+        List<String> notes) {
 
     /**
-     * Reads a tokenizer's folder.
+     * Reads the tokenizer of a model's conventions.
      *
      * @throws FormatException if llama.cpp cannot reproduce the tokenizer
      */
-    static GgufTokenizer read(Path folder, ModelSpec spec, InferenceDefaults usage) throws IOException {
+    static GgufTokenizer read(ModelSpec spec, ModelConventions conventions) throws IOException {
+        Path folder = conventions.tokenizer().orElseThrow();
         TokenizerDefinition definition = TokenizerDefinition.read(folder);
         if (!definition.merges().isAllPairs()) {
             throw PreTokenizerRule.unsupportedError(folder, "its merges are not all pairs of tokens without spaces");
@@ -73,12 +76,16 @@ record GgufTokenizer(
             if (promptPrefixIds.length > 1) {
                 throw PreTokenizerRule.unsupportedError(folder, "it puts more than one token before a prompt");
             }
-            Optional<ChatTemplateText> chat = chatTemplate(tokenizer, usage);
+            Optional<ChatTemplateText> chat = chatTemplate(tokenizer, conventions);
             Optional<ModelTemplate> parsedTemplate = chat.flatMap(GgufTokenizer::parseTemplate);
-            List<Integer> eosTokenIds = eosTokenIds(tokenizer, parsedTemplate, spec, usage);
-            int bos = promptPrefixIds.length == 1
-                    ? promptPrefixIds[0]
-                    : fallbackBosId(tokenizer, chat, spec, eosTokenIds);
+            List<Integer> eosTokenIds = conventions.chatStops(tokenizer).stream()
+                    .filter(id -> id < spec.vocabSize())
+                    .toList();
+            tokens = withControlEnds(tokens, eosTokenIds);
+            int bos = conventions.bos(tokenizer).stream()
+                    .filter(id -> promptPrefixIds.length == 1 || chat.isPresent())
+                    .findFirst()
+                    .orElse(fallbackBosId(spec, eosTokenIds));
             String addedBos = promptPrefixIds.length == 1 ? tokens.get(bos).text() : "";
             String jinja = chat.map(GgufTokenizer::forLlamaCpp).orElse(null);
             Optional<String> ollama = parsedTemplate.flatMap(modelTemplate -> OllamaTemplate.of(
@@ -86,6 +93,7 @@ record GgufTokenizer(
             return new GgufTokenizer(
                     new GgufVocabulary(segmentation, tokens, bos, promptPrefixIds.length == 1, eosTokenIds, jinja),
                     ollama,
+                    stops(tokens, eosTokenIds, tokenizer),
                     stripping,
                     notes);
         }
@@ -125,21 +133,10 @@ record GgufTokenizer(
         return new Token(text.toString(), Kind.UNUSED);
     }
 
-    /** The template that {@code steel generate --chat} uses. */
-    private static Optional<ChatTemplateText> chatTemplate(Tokenizer tokenizer, InferenceDefaults usage)
-            throws IOException {
-        Optional<ChatTemplateText> modelTemplate = tokenizer.chatTemplate();
-        if (usage.chat() != null) {
-            Map<String, String> specialTokens =
-                    modelTemplate.map(ChatTemplateText::tokens).orElse(Map.of());
-            return Optional.of(
-                    new ChatTemplateText("the run's chat template", usage.chat().template(), specialTokens));
-        }
-        boolean chatMl =
-                tokenizer.specialTokens().byText().keySet().containsAll(List.of(ChatTemplate.START, ChatTemplate.END));
-        return modelTemplate.isEmpty() && chatMl
-                ? TemplateRule.forTraining(ExamplesSpec.QWEN, null, modelTemplate)
-                : modelTemplate;
+    /** The template that {@code steel generate --chat} uses, unless that is the plain format of a base model. */
+    private static Optional<ChatTemplateText> chatTemplate(Tokenizer tokenizer, ModelConventions conventions) {
+        return conventions.template().or(() -> Optional.of(TemplateRule.QWEN)
+                .filter(qwen -> TemplateRule.hasChatMl(tokenizer)));
     }
 
     /** llama.cpp gives every template a {@code bos_token}, even if the tokenizer defines none. */
@@ -161,45 +158,42 @@ record GgufTokenizer(
         }
     }
 
-    /** Returns the end token ids, most important first, because GGUF stores only three. */
-    private static List<Integer> eosTokenIds(
-            Tokenizer tokenizer, Optional<ModelTemplate> chat, ModelSpec spec, InferenceDefaults usage) {
-        Set<Integer> eosTokenIds = new LinkedHashSet<>();
-        Map<String, Integer> special = tokenizer.specialTokens().byText();
-        if (spec.hasRecordedIds()) {
-            eosTokenIds.add(spec.eosId());
+    /** llama.cpp prints an added token that is no control token, even if the answer ends with it. */
+    private static List<Token> withControlEnds(List<Token> tokens, List<Integer> ends) {
+        List<Token> marked = new ArrayList<>(tokens);
+        for (int id : ends) {
+            if (tokens.get(id).kind() == Kind.USER_DEFINED) {
+                marked.set(id, new Token(tokens.get(id).text(), Kind.CONTROL));
+            }
         }
-        tokenizer.specialTokens().eos().ifPresent(eosTokenIds::add);
-        if (usage.chat() != null) {
-            eosTokenIds.add(usage.chat().endTokenId());
+        return marked;
+    }
+
+    /** An ordinary token that is also a piece of other tokens is left out, because its text would stop them too. */
+    private static List<String> stops(List<Token> tokens, List<Integer> ends, Tokenizer tokenizer) {
+        List<String> stops = new ArrayList<>();
+        for (int id : ends) {
+            Token end = tokens.get(id);
+            if (end.kind() == Kind.CONTROL) {
+                stops.add(end.text());
+            } else if (end.kind() == Kind.NORMAL
+                    && tokens.stream()
+                                    .filter(token -> token.text().contains(end.text()))
+                                    .count()
+                            == 1) {
+                stops.add(new String(tokenizer.bytes(id), StandardCharsets.UTF_8));
+            }
         }
-        chat.map(template ->
-                        new SpecialTokenMatcher(special.keySet()).leadingSpecialToken(template.assistantTurnSuffix()))
-                .map(special::get)
-                .ifPresent(eosTokenIds::add);
-        eosTokenIds.addAll(spec.endIds());
-        if (usage.generationConfig() != null) {
-            JsonNode configuredEos = usage.generationConfig().path("eos_token_id");
-            eosTokenIds.add(configuredEos.asInt(-1));
-            configuredEos.forEach(id -> eosTokenIds.add(id.asInt(-1)));
-        }
-        tokenizer.specialTokens().pad().ifPresent(eosTokenIds::add);
-        return eosTokenIds.stream()
-                .filter(id -> id >= 0 && id < spec.vocabSize())
-                .toList();
+        return stops;
     }
 
     /**
      * Chooses the BOS ID to store for a tokenizer that does not prepend BOS. If the key were missing, llama.cpp would
      * default to ID 11.
      */
-    private static int fallbackBosId(
-            Tokenizer tokenizer, Optional<ChatTemplateText> chat, ModelSpec spec, List<Integer> eosTokenIds) {
-        int fallback = spec.bosId() >= 0 && spec.bosId() < spec.vocabSize()
+    private static int fallbackBosId(ModelSpec spec, List<Integer> eosTokenIds) {
+        return spec.bosId() >= 0 && spec.bosId() < spec.vocabSize()
                 ? spec.bosId()
                 : eosTokenIds.isEmpty() ? -1 : eosTokenIds.get(0);
-        return chat.map(template -> template.tokens().get("bos_token"))
-                .map(tokenizer.specialTokens().byText()::get)
-                .orElse(fallback);
     }
 }

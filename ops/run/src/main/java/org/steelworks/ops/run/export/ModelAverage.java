@@ -30,6 +30,7 @@ import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.text.tokens.TokenizerDifference;
 
@@ -45,6 +46,7 @@ final class ModelAverage implements Closeable {
 
     private final ModelFolder first;
     private final Optional<Path> tokenizer;
+    private final MeanConventions conventions;
     private final Path scratch;
     private final Consumer<String> log;
     private final List<WeightSource> parts = new ArrayList<>();
@@ -56,21 +58,24 @@ final class ModelAverage implements Closeable {
 
     /**
      * @param first the exported model, which the caller closes
-     * @param tokenizer the tokenizer of the export, or null
+     * @param conventions those of the exported model
+     * @param isTokenizerNamed whether the user chose their tokenizer
      * @param scratch an empty folder, which the caller deletes
      */
     ModelAverage(
             ModelFolder first,
-            Path tokenizer,
+            ModelConventions conventions,
+            boolean isTokenizerNamed,
             ModelLicence licence,
             Optional<Trust> trust,
             Path scratch,
             Consumer<String> log) {
         this.first = first;
+        this.conventions = new MeanConventions(first.name(), conventions, isTokenizerNamed);
         // --tokenizer must not hide that a folder's weights were trained with another one.
         this.tokenizer = first.huggingFaceDir().isPresent()
-                ? first.tokenizer().or(() -> Optional.ofNullable(tokenizer))
-                : Optional.ofNullable(tokenizer).or(first::tokenizer);
+                ? first.tokenizer().or(conventions::tokenizer)
+                : conventions.tokenizer().or(first::tokenizer);
         this.licence = licence;
         this.trust = trust.orElse(Trust.UNKNOWN);
         this.scratch = scratch;
@@ -139,6 +144,7 @@ final class ModelAverage implements Closeable {
         if (!sameRun) {
             requireSameTokenizer(other);
             warnOfOtherSettings(other);
+            conventions.add(other.name(), parts.size() + 1, ModelConventions.of(other, null));
             line += compareStart(other, weights) + addLicence(other, path);
         }
         Trust state = ExportDetails.trust(other, path, log).orElse(Trust.UNKNOWN);
@@ -259,6 +265,11 @@ final class ModelAverage implements Closeable {
                 first.spec(), new MeanWeights(parts), oneRun ? first.provenance() : "weights of several models");
     }
 
+    /** Returns the conventions of the mean, and warns if the parts have different chat templates. */
+    ModelConventions conventions() throws IOException {
+        return conventions.unite(log);
+    }
+
     ModelLicence licence() {
         return licence;
     }
@@ -272,7 +283,8 @@ final class ModelAverage implements Closeable {
     List<String> description() {
         List<String> lines = new ArrayList<>();
         lines.add("averaged: the mean of " + parts.size() + (parts.size() == 1 ? " model" : " models")
-                + ", with everything but the text model's weights from part 1");
+                + ", with everything but the text model's weights from part 1"
+                + (conventions.leadingPart() == 1 ? "" : ", and the chat format of part " + conventions.leadingPart()));
         for (String line : partLines) {
             lines.add("part " + lines.size() + ": " + line.replaceAll("\\p{Cc}", "?"));
         }

@@ -6,12 +6,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.steelworks.checkpoint.gguf.GgufType;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
-import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelWrapper;
@@ -19,8 +17,8 @@ import org.steelworks.checkpoint.huggingface.TokenizerFiles;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.tensor.DType;
+import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.eval.inference.ModelFolder;
-import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.remote.hub.RecordedModels;
 import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.start.RunTokenizer;
@@ -58,7 +56,7 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, ModelEdi
         try (log;
                 ModelFolder model = ModelFolder.open(checkpoint, base);
                 ExportedModel exported = unedited(model)) {
-            InferenceDefaults usage = usage(model, exported.tokenizer());
+
             exported.edit(edits, base);
             Path tokenizerDir = exported.tokenizer();
             ModelCard card = exported.card(title, scoreFolders(scores));
@@ -66,7 +64,7 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, ModelEdi
                     new ModelExport.Settings(dtype, ModelExport.DEFAULT_SHARD_BYTES, tokenizerDir, card);
             ModelExport export = new ModelExport(
                     settings,
-                    usage,
+                    exported.conventions().forExport(),
                     RunWrapper.find(
                             model.source(),
                             model.spec(),
@@ -75,7 +73,10 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, ModelEdi
                             log));
             ModelExport.Report report = adapter
                     ? export.exportAdapter(adapterOf(model), target)
-                    : export.export(exported.model().specFor(tokenizerDir), counted(exported.model(), 2), target);
+                    : export.export(
+                            exported.conventions().withTokenIds(exported.model().spec()),
+                            counted(exported.model(), 2),
+                            target);
             if (tokenizerDir != null) {
                 TokenizerFiles.autoTokenizer(tokenizerDir)
                         .caveat(model.spec(), ModelWrapper.isIn(target))
@@ -97,7 +98,7 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, ModelEdi
         try (log;
                 ModelFolder model = ModelFolder.open(checkpoint, base);
                 ExportedModel exported = unedited(model)) {
-            InferenceDefaults usage = usage(model, exported.tokenizer());
+
             exported.edit(edits, base);
             return GgufFiles.export(
                     title,
@@ -105,8 +106,7 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, ModelEdi
                     exported.trust(),
                     exported.model(),
                     counted(exported.model(), 1),
-                    exported.tokenizer(),
-                    usage,
+                    exported.conventions(),
                     type,
                     target);
         }
@@ -114,7 +114,8 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, ModelEdi
 
     private ExportedModel unedited(ModelFolder model) throws IOException {
         model.notes().forEach(log);
-        return new ExportedModel(model, checkpoint, tokenizer(model), log);
+        return new ExportedModel(
+                model, checkpoint, ModelConventions.of(model, tokenizer(model)), tokenizer != null, log);
     }
 
     /** Returns the model's weights, and reports progress as they are read {@code passes} times. */
@@ -127,22 +128,6 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, ModelEdi
             // a GGUF file may hold a tied embedding twice
             log.onProgress(Math.min(done.addAndGet(count), total), total);
         };
-    }
-
-    /**
-     * Returns the chat and generation settings to export. A fine-tuned model keeps its chat template, and a Hugging
-     * Face model keeps its generation config.
-     */
-    private static InferenceDefaults usage(ModelFolder model, Path tokenizerDir) throws IOException {
-        Optional<TrainedChatFormat> trained =
-                tokenizerDir == null ? Optional.empty() : TrainedChatFormat.of(model, tokenizerDir);
-        if (trained.isPresent()) {
-            return trained.get().usage(tokenizerDir);
-        }
-        Optional<Path> folder = model.huggingFaceDir().filter(InferenceDefaults::hasGenerationConfig);
-        return folder.isEmpty()
-                ? InferenceDefaults.PRETRAINED
-                : new InferenceDefaults(null, InferenceDefaults.readGenerationConfig(folder.get()));
     }
 
     private AdaptedModel adapterOf(ModelFolder model) {

@@ -18,6 +18,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.steelworks.checkpoint.edit.ExtendedRows;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.text.chat.SpecialTokenMatcher;
 import org.steelworks.text.tokens.Tokenizer;
@@ -146,7 +147,7 @@ final class NewTokens {
         extension.write(folder);
         check(folder);
         ModelFolder extended = model.derive(spec, rows, model.provenance());
-        extended.specFor(folder).endIds().stream()
+        ModelConventions.of(model, original).withTokenizer(folder, spec).withTokenIds(spec).endIds().stream()
                 .filter(rows::isNew)
                 .forEach(id -> log.accept("warning: the new token " + quoted(texts.get(id - firstId)) + " has the id "
                         + id + ", at which the model ends a text: correct eos_token_id in the export's config.json"

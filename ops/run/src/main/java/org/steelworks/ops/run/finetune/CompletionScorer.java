@@ -3,13 +3,10 @@ package org.steelworks.ops.run.finetune;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
-import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.RewardFailed;
@@ -17,7 +14,6 @@ import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.reward.ScoringProgram;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.eval.inference.TextGenerator;
-import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.eval.task.answer.ExtractedAnswer;
 import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.eval.task.reward.AnswerKey;
@@ -79,7 +75,8 @@ public final class CompletionScorer implements RewardFunction {
                 .map(completion -> {
                     heartbeat.run();
                     String text = row.hasCurrentScoring()
-                            ? TextGenerator.text(tokenizer(), completion.ids())
+                            ? TextGenerator.text(
+                                    tokenizer(), completion.ids(), completion.hasStopToken() && row.dropsEndToken())
                             : tokenizer().decode(completion.ids(), true);
                     return program == null
                             ? scoreWithRule(row, completion, text, ruleInput(row, prompt, completion, text))
@@ -163,7 +160,7 @@ public final class CompletionScorer implements RewardFunction {
     public Set<Integer> stopTokens() {
         Set<Integer> eosTokenIds;
         try {
-            eosTokenIds = eosTokenIds(folder, tokenizer());
+            eosTokenIds = RolloutEnds.implied(folder, tokenizer());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -172,37 +169,6 @@ public final class CompletionScorer implements RewardFunction {
             throw new RewardFailed("the tokenizer in " + folder + " has neither " + ChatTemplate.END
                     + " nor another token that ends an answer: set model.tokenizer to a tokenizer that has one");
         }
-        return eosTokenIds;
-    }
-
-    /** Returns the EOS token ids that workers derive from a tokenizer folder. */
-    public static Set<Integer> eosTokenIds(Path folder) throws IOException {
-        try (Tokenizer tokenizer = Tokenizer.open(folder)) {
-            return eosTokenIds(folder, tokenizer);
-        }
-    }
-
-    /**
-     * Returns the EOS token ids in a new run's generation config that workers cannot derive from the initial model's
-     * folder.
-     */
-    static List<Integer> listedEnds(TrainedChatFormat prompt, Path start) throws IOException {
-        Set<Integer> derivedIds = eosTokenIds(start);
-        return InferenceDefaults.eosTokenIds(prompt.generation()).stream()
-                .filter(id -> !derivedIds.contains(id))
-                .toList();
-    }
-
-    /**
-     * A template's end token counts only if the folder declares it, so that runs of earlier versions resume
-     * bit-exactly.
-     */
-    private static Set<Integer> eosTokenIds(Path folder, Tokenizer tokenizer) throws IOException {
-        Set<Integer> eosTokenIds = new HashSet<>();
-        Map<String, Integer> special = tokenizer.specialTokens().byText();
-        Optional.ofNullable(special.get(ChatTemplate.END)).ifPresent(eosTokenIds::add);
-        tokenizer.specialTokens().eos().ifPresent(eosTokenIds::add);
-        InferenceDefaults.endToken(folder).map(special::get).ifPresent(eosTokenIds::add);
         return eosTokenIds;
     }
 

@@ -26,8 +26,8 @@ import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.tensor.DType;
+import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.eval.inference.ModelFolder;
-import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.export.RunWrapper;
 import org.steelworks.ops.run.folder.RunFolder;
@@ -54,17 +54,20 @@ public final class InitialWeights {
      * Returns a Hugging Face folder with the initial weights. It is the run's own copy, except for a hub model, which
      * can be fetched again.
      *
-     * @param rolloutPrompt the run's prompt format if workers generate completions, otherwise null; such workers read the
+     * @param rollouts the run's conventions if workers generate completions, otherwise null; such workers read the
      *     tokenizer and the end token from the folder
      */
-    static Path weights(StartingModel start, Path runDir, TrainedChatFormat rolloutPrompt) throws IOException {
+    static Path weights(StartingModel start, Path runDir, ModelConventions rollouts) throws IOException {
         Path init = Path.of(start.model().init());
         Path tokenizer = start.tokenizer();
-        InferenceDefaults usage = rolloutPrompt == null ? InferenceDefaults.PRETRAINED : rolloutPrompt.usage(tokenizer);
-        if (isWholeModel(init) && (rolloutPrompt == null || supportsRollouts(init, tokenizer, usage.chat()))) {
+
+        if (isWholeModel(init)
+                && (rollouts == null
+                        || supportsRollouts(
+                                init, tokenizer, rollouts.forExport().chat()))) {
             return copyIfNeeded(start.model(), runDir);
         }
-        return copy(init, tokenizer, usage, runDir);
+        return copy(init, tokenizer, rollouts == null ? start.conventions() : rollouts, runDir);
     }
 
     /**
@@ -82,7 +85,7 @@ public final class InitialWeights {
                 || Files.exists(init.resolve(Manifest.FILE))
                 || Files.isDirectory(init.resolve(CheckpointLocation.FOLDER));
         if (needsConversion && !isWholeModel(init)) {
-            copy(init, null, InferenceDefaults.PRETRAINED, runDir);
+            copy(init, null, null, runDir);
         } else if (RunInputCopies.hasWeights(init)) {
             copyIfNeeded(model, runDir);
         }
@@ -188,7 +191,8 @@ public final class InitialWeights {
         return Files.isRegularFile(folder.resolve(CONFIG)) && !PeftConfig.isIn(folder);
     }
 
-    private static Path copy(Path init, Path tokenizer, InferenceDefaults usage, Path runDir) throws IOException {
+    /** @param conventions null for those of {@code init}, which is not read if the copy exists */
+    private static Path copy(Path init, Path tokenizer, ModelConventions conventions, Path runDir) throws IOException {
         Path copy = runDir.resolve(FOLDER);
         boolean unconverted = !RunInputCopies.hasStarted(runDir)
                 && InitialModelOrigin.of(copy)
@@ -211,7 +215,7 @@ public final class InitialWeights {
                         RunLicence.savedCopy(runDir).orElse(ModelLicence.NONE));
                 new ModelExport(
                                 new ModelExport.Settings(DType.F32, ModelExport.DEFAULT_SHARD_BYTES, tokenizer, card),
-                                usage,
+                                (conventions == null ? ModelConventions.read(init, null) : conventions).forExport(),
                                 wrapper)
                         .export(folder.spec(), folder.source(), copy);
             }
@@ -226,6 +230,6 @@ public final class InitialWeights {
                         .toAbsolutePath()
                         .normalize()
                         .equals(init.toAbsolutePath().normalize())
-                && CompletionScorer.eosTokenIds(init).contains(chat.endTokenId());
+                && RolloutEnds.implied(init).contains(chat.endTokenId());
     }
 }

@@ -35,7 +35,8 @@ record RewardRow(ObjectNode fields) {
      */
     private static final String SCORING = "steelworks_scoring";
 
-    private static final int SCORING_VERSION = 2;
+    /** Rows before version 3 keep an end token that is not special in the answer's text. */
+    private static final int SCORING_VERSION = 3;
 
     /** Returns a copy of a row that was just read, with the current scoring. */
     static RewardRow current(ObjectNode fields) {
@@ -48,6 +49,10 @@ record RewardRow(ObjectNode fields) {
 
     boolean hasCurrentScoring() {
         return fields.has(SCORING);
+    }
+
+    boolean dropsEndToken() {
+        return fields.path(SCORING).asInt() >= SCORING_VERSION;
     }
 
     /** @throws IllegalArgumentException if the text is not a JSON object */

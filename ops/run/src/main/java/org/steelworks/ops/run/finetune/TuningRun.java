@@ -13,7 +13,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Arithmetic;
@@ -31,7 +30,7 @@ import org.steelworks.data.finetune.example.ExampleRows;
 import org.steelworks.data.finetune.example.RowsProgress;
 import org.steelworks.data.finetune.example.RowsReport;
 import org.steelworks.data.finetune.example.RowsRequest;
-import org.steelworks.eval.inference.TrainedChatFormat;
+import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.ops.run.data.SourceEpochs;
 import org.steelworks.ops.run.identity.InputRecord;
 import org.steelworks.ops.run.identity.StoredTeacher;
@@ -239,11 +238,16 @@ public final class TuningRun {
         RunTokenizer.ensureCopied(tokenizer, dir);
         RowsRequest request = TuningExamples.request(spec, model);
         ExampleRows.checkTemplate(request);
-        TrainedChatFormat prompt =
-                new TrainedChatFormat(request.template(), model.generationConfig(), TuningExamples.classes(spec));
-        prompt.write(dir);
-        List<Integer> stopIds = spec.traits().hasTeacher() ? stopIds(prompt, tokenizer) : List.of();
-        Path initialWeights = InitialWeights.weights(model, dir, spec.kind().hasRewards() ? prompt : null);
+        ModelConventions conventions;
+        Set<Integer> ends;
+        try (Tokenizer opened = Tokenizer.open(tokenizer)) {
+            conventions =
+                    model.conventions().recordFineTuning(request.template(), TuningExamples.classes(spec), opened, dir);
+            ends = RolloutEnds.of(conventions, opened);
+        }
+        // A fork may begin to sample, so every student records its end tokens.
+        List<Integer> stopIds = spec.traits().hasTeacher() ? List.copyOf(new TreeSet<>(ends)) : List.of();
+        Path initialWeights = InitialWeights.weights(model, dir, spec.kind().hasRewards() ? conventions : null);
         RowsReport rows;
         if (spec.traits().precomputesReference()) {
             rows = new ReferencePass(
@@ -256,8 +260,7 @@ public final class TuningRun {
             rows = ExampleRows.write(
                     request, spec.data().order(), folder, (tokens, count) -> new double[count], progress);
         }
-        List<Integer> extraEosIds =
-                spec.kind().hasRewards() ? CompletionScorer.listedEnds(prompt, initialWeights) : List.of();
+        List<Integer> extraEosIds = spec.kind().hasRewards() ? RolloutEnds.toList(ends, initialWeights) : List.of();
         write(
                 dir,
                 new Preparation(
@@ -269,16 +272,6 @@ public final class TuningRun {
                         stopIds));
         Disk.delete(dir.resolve(REFERENCE_STEP));
         Disk.delete(dir.resolve(ReferencePass.FOLDER));
-    }
-
-    /** The template's end of turn and the model's EOS tokens. A fork may begin to sample, so every student records them. */
-    private static List<Integer> stopIds(TrainedChatFormat prompt, Path tokenizer) throws IOException {
-        Set<Integer> ids = new TreeSet<>(CompletionScorer.eosTokenIds(tokenizer));
-        ids.addAll(InferenceDefaults.eosTokenIds(prompt.generation()));
-        try (Tokenizer opened = Tokenizer.open(tokenizer)) {
-            prompt.endToken(opened).ifPresent(ids::add);
-        }
-        return List.copyOf(ids);
     }
 
     /** The folder of {@code dpo.reference}, if the recipe names one. */

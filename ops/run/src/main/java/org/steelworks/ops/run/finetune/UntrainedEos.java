@@ -9,10 +9,10 @@ import org.steelworks.core.hub.StepName;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.RowsRequest;
 import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.eval.inference.ModelFolder;
-import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.run.recipe.SettingsRule;
-import org.steelworks.ops.run.start.RunTokenizer;
+import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -27,7 +27,7 @@ public record UntrainedEos(String token, String evidence, boolean plainEosTraine
     /** Checks the starting model of a fine-tuning recipe, with or without LoRA. */
     public static Optional<UntrainedEos> of(RunSpec.Training run) throws IOException {
         RowsRequest request = TuningExamples.request(run);
-        return of(run, new TrainedChatFormat(request.template(), null), request.tokenizer());
+        return of(run, request.template(), request.tokenizer());
     }
 
     /**
@@ -45,11 +45,18 @@ public record UntrainedEos(String token, String evidence, boolean plainEosTraine
 
     /** The warning for a run that was just prepared in {@code dir}. */
     static Optional<SettingsRule.Warning> warning(RunSpec.Training run, Path dir) throws IOException {
-        Path tokenizer = dir.resolve(RunTokenizer.FOLDER);
-        Optional<TrainedChatFormat> prompt = usesLora(run) ? TrainedChatFormat.insideRun(tokenizer) : Optional.empty();
-        return prompt.isEmpty()
-                ? Optional.empty()
-                : of(run, prompt.get(), Path.of(run.model().tokenizer())).map(UntrainedEos::warning);
+        if (!usesLora(run)) {
+            return Optional.empty();
+        }
+        ModelConventions conventions =
+                ModelConventions.insideRun(dir, run.model().spec());
+        return conventions.isFineTuned()
+                ? of(
+                                run,
+                                conventions.template().orElseThrow(),
+                                Path.of(run.model().tokenizer()))
+                        .map(UntrainedEos::warning)
+                : Optional.empty();
     }
 
     private SettingsRule.Warning warning() {
@@ -69,12 +76,14 @@ public record UntrainedEos(String token, String evidence, boolean plainEosTraine
         return run.kind().isFineTuning() && run.model().spec().hasLora();
     }
 
-    private static Optional<UntrainedEos> of(RunSpec.Training run, TrainedChatFormat prompt, Path tokenizer)
+    private static Optional<UntrainedEos> of(RunSpec.Training run, ChatTemplateText template, Path tokenizer)
             throws IOException {
         try (ModelFolder model =
                         ModelFolder.open(StepName.folderOf(Path.of(run.model().init())));
                 Tokenizer openTokenizer = Tokenizer.open(tokenizer)) {
-            OptionalInt eosId = prompt.endToken(openTokenizer);
+            OptionalInt eosId = ModelConventions.of(model, tokenizer)
+                    .withTemplate(template, openTokenizer)
+                    .endOfTurn(openTokenizer);
             Optional<String> evidence = eosId.isEmpty() ? Optional.empty() : evidence(model, eosId.getAsInt());
             if (evidence.isEmpty()) {
                 return Optional.empty();

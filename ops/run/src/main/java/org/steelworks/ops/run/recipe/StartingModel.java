@@ -1,12 +1,9 @@
 package org.steelworks.ops.run.recipe;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
-import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.StepName;
@@ -14,51 +11,38 @@ import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.data.finetune.example.TemplateRule;
-import org.steelworks.eval.inference.ModelFolder;
-import org.steelworks.eval.inference.TrainedChatFormat;
+import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.ops.remote.hub.RepositoryFiles;
 import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.InvalidTokenizer;
 
 /**
- * The tokenizer and chat settings of a fine-tuning run's initial model. Blocks on disk I/O.
+ * The tokenizer and conventions of a fine-tuning run's initial model. Blocks on disk I/O.
  *
  * @param tokenizer the recipe's tokenizer folder, or else the one stored with the model
- * @param template the model's chat template
- * @param generationConfig its generation settings; null if Steelworks pretrained it and it has none
  */
-public record StartingModel(
-        ModelSource model, Path tokenizer, Optional<ChatTemplateText> template, @Nullable ObjectNode generationConfig) {
+public record StartingModel(ModelSource model, Path tokenizer, ModelConventions conventions) {
     /** Reads the files stored with the model's weights. */
     public static StartingModel of(ModelSource model) throws IOException {
         Path configuredTokenizer = model.tokenizer() == null ? null : Path.of(model.tokenizer());
         Path init = StepName.folderOf(Path.of(model.init()));
         boolean isRemote = HubName.ofSnapshot(init).isPresent()
                 || S3Cache.fromEnvironment().contains(init);
-        if (isRemote && !RepositoryFiles.isComplete(init, HubPart.MODEL)) {
-            // recipes are read, and examples shown, before the weights are downloaded
-            Path tokenizer = configuredTokenizer == null ? init : configuredTokenizer;
-            return new StartingModel(
-                    model, tokenizer, ChatTemplateText.in(tokenizer), InferenceDefaults.readGenerationConfig(init));
-        }
-        try (ModelFolder folder = ModelFolder.openMetadata(init)) {
-            Path tokenizer = Optional.ofNullable(configuredTokenizer)
-                    .or(folder::tokenizer)
-                    .orElseThrow(() -> new InvalidTokenizer(
-                            "model.init " + model.init() + " has no tokenizer: name its folder with model.tokenizer"));
-            TrainedChatFormat trained =
-                    TrainedChatFormat.of(folder, configuredTokenizer).orElse(null);
-            if (trained != null) {
-                return new StartingModel(model, tokenizer, Optional.of(trained.template()), trained.generation());
-            }
-            Path files = folder.huggingFaceDir().orElse(null);
-            return new StartingModel(
-                    model,
-                    tokenizer,
-                    ChatTemplateText.in(tokenizer),
-                    files == null ? null : InferenceDefaults.readGenerationConfig(files));
-        }
+        // recipes are read, and examples shown, before the weights are downloaded
+        ModelConventions conventions = isRemote && !RepositoryFiles.isComplete(init, HubPart.MODEL)
+                ? ModelConventions.ofFiles(init, configuredTokenizer)
+                : ModelConventions.read(init, configuredTokenizer);
+        Path tokenizer = conventions
+                .tokenizer()
+                .orElseThrow(() -> new InvalidTokenizer(
+                        "model.init " + model.init() + " has no tokenizer: name its folder with model.tokenizer"));
+        return new StartingModel(model, tokenizer, conventions);
+    }
+
+    /** The model's own chat template. */
+    public Optional<ChatTemplateText> template() {
+        return conventions.template();
     }
 
     /**

@@ -13,7 +13,6 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.format.FormatException;
-import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.digest.CanonicalJson;
@@ -22,6 +21,7 @@ import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.shard.PackedWith;
+import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.run.tokens.TokenSources.Start;
 import org.steelworks.ops.run.tokens.TokenSources.StartTokenizer;
@@ -113,7 +113,11 @@ final class TokenSourceReader {
                 // The weights of a hub model may not be downloaded yet.
                 ModelSpec spec = ModelImport.readSpec(folder);
                 StartTokenizer tokenizer = startTokenizer(folder, named).orElseGet(StartTokenizer.Unknown::new);
-                return Optional.of(new Start(init, spec, tokenizer, endIds(spec, folder)));
+                return Optional.of(new Start(
+                        init,
+                        spec,
+                        tokenizer,
+                        List.copyOf(ModelConventions.ofFiles(folder, null).listedEnds())));
             }
             try (ModelFolder model = ModelFolder.openMetadata(folder)) {
                 return Optional.of(start(init, model, named));
@@ -130,8 +134,12 @@ final class TokenSourceReader {
                 .flatMap(folder -> startTokenizer(folder, named))
                 .or(() -> model.tokenizerDigest().map(StartTokenizer.DigestOnly::new))
                 .orElseGet(StartTokenizer.Unknown::new);
-        Optional<Path> settings = model.huggingFaceDir();
-        return new Start(init, spec, tokenizer, settings.isPresent() ? endIds(spec, settings.get()) : spec.endIds());
+
+        return new Start(
+                init,
+                spec,
+                tokenizer,
+                List.copyOf(ModelConventions.of(model, null).listedEnds()));
     }
 
     /** Reads the tokenizer in a folder, unless it is the named one, which is read already. */
@@ -139,12 +147,5 @@ final class TokenSourceReader {
         return named.filter(tokenizer -> tokenizer.folder().equals(folder))
                 .or(() -> optionalTokenizer(folder))
                 .map(StartTokenizer.Loaded::new);
-    }
-
-    /** Returns the end tokens of a model, and those of the {@code generation_config.json} in its folder. */
-    private static List<Integer> endIds(ModelSpec spec, Path folder) throws IOException {
-        List<Integer> ends = new ArrayList<>(spec.endIds());
-        ends.addAll(InferenceDefaults.eosTokenIds(InferenceDefaults.readGenerationConfig(folder)));
-        return ends;
     }
 }
