@@ -27,3 +27,20 @@ def nf4_expand(self, words_N16: Tensor, scales_N1: Tensor, kept: Tensor, levels:
             else:
                 part.copy_(values_N64.mul_(scales).view(-1).narrow(0, 0, length))
     return vector
+
+
+# Adds B A to matrices of an expanded vector, in fp32. `factors` is on the host, and has each matrix's A and B.
+# `steps` has [offset, outputs, inputs, rank, rows at a time] for each of these matrices. See LayerAdapters.java.
+def nf4_add_adapters(self, vector: Tensor, factors: Tensor, steps: Tensor) -> Tensor:
+    plan = self.to_ints(steps)
+    values = factors.to(vector.device)
+    first = 0
+    for i in range(len(plan) // 5):
+        O, K, R, rows = plan[5 * i + 1], plan[5 * i + 2], plan[5 * i + 3], plan[5 * i + 4]
+        w_OK = vector.narrow(0, plan[5 * i], O * K).view(O, K)
+        a_RK = values.narrow(0, first, R * K).view(R, K)
+        b_OR = values.narrow(0, first + R * K, O * R).view(O, R)
+        first += R * (K + O)
+        for row in range(0, O, rows):
+            w_OK[row : row + rows].add_(torch.mm(b_OR[row : row + rows], a_RK))
+    return vector

@@ -5,7 +5,9 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.core.model.MergedAdapter;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
@@ -43,6 +45,11 @@ public final class ExtendedRows implements WeightSource {
     /** Whether an id is that of a new token. */
     public boolean isNew(int id) {
         return id >= firstId && id < firstId + pieces.size();
+    }
+
+    @Override
+    public Optional<MergedAdapter> mergedAdapter(Parameter matrix) throws IOException {
+        return weights.mergedAdapter(Objects.requireNonNull(table.find(matrix.name()), matrix.name()));
     }
 
     @Override

@@ -1,10 +1,13 @@
 package org.steelworks.checkpoint.edit;
 
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -12,6 +15,7 @@ import java.util.stream.IntStream;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.model.FlatVector;
+import org.steelworks.core.model.MergedAdapter;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.BlockSpec;
@@ -97,8 +101,24 @@ public final class LayerSelection {
                 sources.put(LoraSpec.module(kept.indexOf(layer), inLayer), parameter);
             }
         }
-        return (parameter, first, out) ->
-                weights.read(Objects.requireNonNull(sources.get(parameter.name()), parameter.name()), first, out);
+        return new Renumbered(weights, sources);
+    }
+
+    /** @param sources the parameters of the whole model, by their names in the pruned one */
+    private record Renumbered(WeightSource weights, Map<String, Parameter> sources) implements WeightSource {
+        @Override
+        public void read(Parameter parameter, long first, ByteBuffer out) throws IOException {
+            weights.read(sourceOf(parameter), first, out);
+        }
+
+        @Override
+        public Optional<MergedAdapter> mergedAdapter(Parameter matrix) throws IOException {
+            return weights.mergedAdapter(sourceOf(matrix));
+        }
+
+        private Parameter sourceOf(Parameter parameter) {
+            return Objects.requireNonNull(sources.get(parameter.name()), parameter.name());
+        }
     }
 
     private List<Integer> layersOf(ModelSpec model) {

@@ -3,7 +3,9 @@ package org.steelworks.checkpoint.edit;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.core.model.MergedAdapter;
 import org.steelworks.core.model.Parameter;
 
 /**
@@ -29,5 +31,14 @@ public final class MeanWeights implements WeightSource {
             }
             sum.putMean(out);
         }
+    }
+
+    @Override
+    public Optional<MergedAdapter> mergedAdapter(Parameter matrix) throws IOException {
+        Optional<MergedAdapter> all = Optional.empty();
+        for (WeightSource part : parts) {
+            all = MergedAdapter.sum(all, part.mergedAdapter(matrix));
+        }
+        return all.map(adapter -> adapter.times(1f / parts.size()));
     }
 }

@@ -9,12 +9,14 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.model.LoraAdapter;
+import org.steelworks.core.model.MergedAdapter;
 import org.steelworks.core.model.Parameter;
 
 /**
@@ -28,6 +30,7 @@ public final class SpilledAdapter implements WeightSource {
     private record Stored(String module, long position, int aLength, int bLength) {}
 
     private final WeightSource base;
+    private final boolean restsOnNf4;
     private final int rank;
     private final float scale;
     private final Path file;
@@ -41,6 +44,7 @@ public final class SpilledAdapter implements WeightSource {
     public SpilledAdapter(AdaptedModel model, Path file) throws IOException {
         model.checkBase(model.base().digest());
         this.base = model.frozenWeights();
+        this.restsOnNf4 = model.restsOnNf4();
         this.rank = model.adapter().rank();
         this.scale = model.adapter().scale();
         this.file = file;
@@ -62,11 +66,22 @@ public final class SpilledAdapter implements WeightSource {
     public void read(Parameter parameter, long first, ByteBuffer out) throws IOException {
         FloatBuffer range = out.slice().order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();
         base.read(parameter, first, out);
+        adapterOf(parameter).mergeInto(parameter, first, range);
+    }
+
+    @Override
+    public Optional<MergedAdapter> mergedAdapter(Parameter matrix) throws IOException {
+        return restsOnNf4
+                ? MergedAdapter.sum(
+                        base.mergedAdapter(matrix), adapterOf(matrix).partOf(matrix))
+                : Optional.empty();
+    }
+
+    /** Loads the adapter without the modules of other parameters. */
+    private LoraAdapter adapterOf(Parameter parameter) throws IOException {
         Stored stored = byParameter.get(parameter.name());
-        if (stored != null) {
-            new LoraAdapter(rank, scale, new TreeMap<>(Map.of(stored.module(), load(stored))))
-                    .mergeInto(parameter, first, range);
-        }
+        return new LoraAdapter(
+                rank, scale, new TreeMap<>(stored == null ? Map.of() : Map.of(stored.module(), load(stored))));
     }
 
     private LoraAdapter.LowRank load(Stored stored) throws IOException {

@@ -24,6 +24,7 @@ import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.hub.HubCache;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.model.LoraAdapter;
+import org.steelworks.core.model.MergedAdapter;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.RunInputCopies;
@@ -67,12 +68,22 @@ public final class AdaptedModel implements WeightSource, Closeable {
         this.baseDigest = baseDigest;
     }
 
-    /** Computes the base-model reference that a checkpoint stores for a Hugging Face folder. Reads all weights. */
+    /**
+     * Computes the base-model reference that a checkpoint stores for a Hugging Face folder. Reads all weights.
+     *
+     * @param spec the model with its adapter
+     */
     public static BaseModel identify(Path folder, ModelSpec spec) throws IOException {
-        try (ModelImport model = ModelImport.open(folder, spec)) {
+        try (ModelImport model = ModelImport.open(folder, spec.base())) {
             return new BaseModel(
-                    model.digest().hex(), folder.toAbsolutePath().normalize().toString());
+                    identity(model, model.digest(), spec.hasNf4Base()),
+                    folder.toAbsolutePath().normalize().toString());
         }
+    }
+
+    /** The values of a base in NF4 also depend on its merged adapters. */
+    private static String identity(ModelImport base, Digest128 weights, boolean nf4) throws IOException {
+        return (nf4 ? base.digestInNf4(weights) : weights).hex();
     }
 
     /** Reads the adapter of a checkpoint that holds one, and opens its base. */
@@ -217,7 +228,10 @@ public final class AdaptedModel implements WeightSource, Closeable {
             return source;
         }
         try {
-            return isModel(source) && identify(source, base.spec()).digest().equals(baseDigest)
+            return isModel(source)
+                            && identify(source, base.spec().withLora(lora))
+                                    .digest()
+                                    .equals(baseDigest)
                     ? source.toRealPath()
                     : folder;
         } catch (IOException | FormatException anotherModel) {
@@ -235,10 +249,11 @@ public final class AdaptedModel implements WeightSource, Closeable {
     }
 
     /** @throws FormatException if the adapter was trained on weights with a different digest */
-    public void checkBase(Digest128 digest) {
-        if (baseDigest != null && !baseDigest.equals(digest.hex())) {
+    public void checkBase(Digest128 weights) throws IOException {
+        String digest = identity(base, weights, hasNf4Base());
+        if (baseDigest != null && !baseDigest.equals(digest)) {
             throw new FormatException("the adapter " + name + " is for another base model than " + base.folder()
-                    + " (the digest of those weights is " + digest.hex() + ", the adapter needs " + baseDigest
+                    + " (the digest of those weights is " + digest + ", the adapter needs " + baseDigest
                     + "): put the model that it was trained on there, or choose a base with --base");
         }
         baseVerified = true;
@@ -257,7 +272,7 @@ public final class AdaptedModel implements WeightSource, Closeable {
             return;
         }
         String recordedDigest = baseDigest;
-        baseDigest = base.digest().hex();
+        baseDigest = identity(base, base.digest(), hasNf4Base());
         baseVerified = true;
         baseDiffers = !baseDigest.equals(recordedDigest);
     }
@@ -294,6 +309,16 @@ public final class AdaptedModel implements WeightSource, Closeable {
         FloatBuffer range = out.slice().order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();
         frozenWeights.read(parameter, first, out);
         adapter.mergeInto(parameter, first, range);
+    }
+
+    @Override
+    public Optional<MergedAdapter> mergedAdapter(Parameter matrix) throws IOException {
+        return restsOnNf4() ? MergedAdapter.sum(base.mergedAdapter(matrix), adapter.partOf(matrix)) : Optional.empty();
+    }
+
+    /** Whether the merged matrices are NF4 values plus adapters, because this or an earlier adapter was trained with QLoRA. */
+    public boolean restsOnNf4() {
+        return hasNf4Base() || base.hasMergedAdapters();
     }
 
     @Override

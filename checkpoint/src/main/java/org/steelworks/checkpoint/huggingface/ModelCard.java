@@ -53,8 +53,12 @@ public record ModelCard(String title, List<String> provenance, List<Score> score
         return text.toString();
     }
 
-    /** The text of an adapter's {@code README.md}. */
-    String adapterText(ModelSpec spec, LoraSpec lora, String base, boolean wrapped) {
+    /**
+     * The text of an adapter's {@code README.md}.
+     *
+     * @param followsQlora whether the base has merged adapters, which bitsandbytes would erase
+     */
+    String adapterText(ModelSpec spec, LoraSpec lora, String base, boolean wrapped, boolean followsQlora) {
         StringBuilder text = new StringBuilder(2048);
         text.append("---\n")
                 .append(licenceFor(spec).metadata())
@@ -65,14 +69,19 @@ public record ModelCard(String title, List<String> provenance, List<Score> score
         text.append("\n## Adapter\n\n| item | value |\n|---|---|\n");
         appendRow(text, "base model", base);
         boolean quantized = lora.base() == LoraSpec.BaseFormat.NF4;
-        if (quantized) {
+        if (followsQlora) {
+            appendRow(
+                    text,
+                    "base format",
+                    "the merged result of QLoRA. Do not quantize it to NF4, which would erase that training");
+        } else if (quantized) {
             appendRow(text, "base format", "NF4 in blocks of 64, without double quantization (QLoRA)");
         }
         appendRow(text, "rank", lora.rank());
         appendRow(text, "alpha", lora.alpha());
         appendRow(text, "targets", String.join(", ", lora.targets()));
         appendEvaluation(text);
-        if (quantized) {
+        if (quantized && !followsQlora) {
             String loader = wrapped ? WRAPPER_LOADER : "AutoModelForCausalLM";
             return text.append("\n## Use\n\n```python\nfrom peft import PeftModel\nfrom transformers import " + loader)
                     .append(", BitsAndBytesConfig\n\n")

@@ -119,7 +119,13 @@ public final class ModelExport {
 
     /** Exports the weights of any {@link WeightSource}. */
     public Report export(ModelSpec spec, WeightSource weights, Path target) throws IOException {
-        return publish(files(spec, weights), ParameterTable.of(spec), target, written -> {
+        List<ExportFile> files = files(spec, weights);
+        return publish(files, ParameterTable.of(spec), target, written -> {
+            for (ExportFile file : files) {
+                if (file.name().equals(MergedAdapterFile.FILE)) {
+                    compare(file, written);
+                }
+            }
             compare(spec, weights, written);
             compareCopies(written);
         });
@@ -145,7 +151,9 @@ public final class ModelExport {
         String baseName = HubName.ofSnapshot(base).map(HubName::toString).orElse(base.toString());
         smallFiles.put(
                 "README.md",
-                settings.card().adapterText(spec, lora, baseName, wrapped).getBytes(StandardCharsets.UTF_8));
+                settings.card()
+                        .adapterText(spec, lora, baseName, wrapped, model.base().hasMergedAdapters())
+                        .getBytes(StandardCharsets.UTF_8));
         smallFiles.putAll(settings.card().licenceFor(spec).files());
         List<ExportFile> files = new ArrayList<>(List.of(PeftWeights.write(
                 table,
@@ -243,6 +251,7 @@ public final class ModelExport {
                     header.fileBytes(),
                     new ShardContent(header, parameters::get, weights, copied())));
         }
+        MergedAdapterFile.of(ParameterTable.of(spec), weights).ifPresent(files::add);
         if (plan.shards().size() > 1) {
             smallFiles.put(ShardPlan.INDEX_FILE, json(index(plan)));
         }

@@ -15,6 +15,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -27,6 +28,7 @@ import org.steelworks.checkpoint.store.SafetensorsReader;
 import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.family.WrapperFamily;
+import org.steelworks.core.model.MergedAdapter;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.ModelConfigReader;
@@ -50,6 +52,10 @@ public final class ModelImport implements WeightSource, Closeable {
     private final List<SafetensorsReader> files = new ArrayList<>();
     private final Map<String, TensorLocation> locations = new TreeMap<>();
     private TensorNames names = TensorNames.PLAIN;
+
+    /** Null until it is needed, because most uses of a model do not read it. */
+    private MergedAdapterFile mergedAdapters;
+
     private final ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_BYTES).order(ByteOrder.LITTLE_ENDIAN);
 
     private ModelImport(Path folder, ModelSpec spec) {
@@ -190,6 +196,28 @@ public final class ModelImport implements WeightSource, Closeable {
         } else {
             WeightSource.super.readBf16(parameter, first, out);
         }
+    }
+
+    @Override
+    public Optional<MergedAdapter> mergedAdapter(Parameter matrix) throws IOException {
+        return hasMergedAdapters() ? mergedAdapters().mergedAdapter(matrix) : Optional.empty();
+    }
+
+    /** Whether the matrices are NF4 values with {@link MergedAdapter}s. */
+    boolean hasMergedAdapters() {
+        return mergedAdapters != null || MergedAdapterFile.isIn(folder);
+    }
+
+    /** Returns the digest that identifies this model as a base in NF4, given its {@link #digest}. */
+    Digest128 digestInNf4(Digest128 weights) throws IOException {
+        return hasMergedAdapters() ? mergedAdapters().digestWith(weights) : weights;
+    }
+
+    private MergedAdapterFile mergedAdapters() throws IOException {
+        if (mergedAdapters == null) {
+            mergedAdapters = MergedAdapterFile.open(folder, table);
+        }
+        return mergedAdapters;
     }
 
     /** Fills {@code out} with the stored bytes, without converting them to fp32. */
@@ -338,7 +366,9 @@ public final class ModelImport implements WeightSource, Closeable {
     @Override
     public void close() throws IOException {
         IOException firstFailure = null;
-        for (SafetensorsReader file : files) {
+        List<Closeable> opened = new ArrayList<>(files);
+        Optional.ofNullable(mergedAdapters).ifPresent(opened::add);
+        for (Closeable file : opened) {
             try {
                 file.close();
             } catch (IOException e) {

@@ -13,10 +13,14 @@ import org.steelworks.core.model.Parameter;
 
 /** Generates any byte range of an exported safetensors file on demand from a model's weights. */
 final class ShardContent implements ExportFile.Content {
+    /** Fills a buffer with a tensor's little-endian fp32 values from {@code first} on. */
+    interface Values {
+        void read(String tensor, long first, ByteBuffer out) throws IOException;
+    }
+
     private final byte[] header;
     private final TreeMap<Long, SafetensorsHeader.Entry> tensors = new TreeMap<>();
-    private final Function<String, Parameter> parameters;
-    private final WeightSource weights;
+    private final Values values;
     private final Map<String, ModelWrapper.StoredTensor> copied;
 
     /**
@@ -28,10 +32,13 @@ final class ShardContent implements ExportFile.Content {
             Function<String, Parameter> parameters,
             WeightSource weights,
             Map<String, ModelWrapper.StoredTensor> copied) {
+        this(header, (tensor, first, out) -> weights.read(parameters.apply(tensor), first, out), copied);
+    }
+
+    ShardContent(SafetensorsHeader header, Values values, Map<String, ModelWrapper.StoredTensor> copied) {
         this.copied = copied;
         this.header = header.toBytes();
-        this.parameters = parameters;
-        this.weights = weights;
+        this.values = values;
         header.entries().forEach(tensor -> tensors.put(header.dataStart() + tensor.begin(), tensor));
     }
 
@@ -65,12 +72,12 @@ final class ShardContent implements ExportFile.Content {
         ElementType type = tensor.type();
         long first = offset / type.bytes();
         if (type == ElementType.F32) {
-            weights.read(parameters.apply(tensor.name()), first, out);
+            values.read(tensor.name(), first, out);
             return;
         }
         ByteBuffer fp32Values = ByteBuffer.allocate(out.remaining() / type.bytes() * Float.BYTES)
                 .order(ByteOrder.LITTLE_ENDIAN);
-        weights.read(parameters.apply(tensor.name()), first, fp32Values);
+        values.read(tensor.name(), first, fp32Values);
         FloatConversion.narrow(type, fp32Values.flip(), out);
     }
 }

@@ -3,20 +3,28 @@ package org.steelworks.checkpoint.huggingface;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Optional;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
+import org.steelworks.core.model.MergedAdapter;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.tensor.Bfloat16;
 
 /** Provides a model's weights as ranges of fp32 values. Not thread-safe. */
-public interface WeightSource {
+public interface WeightSource extends MergedAdapter.Reader {
     /**
      * Fills {@code out} up to its limit with little-endian fp32.
      *
      * @param first the element offset within the parameter
      */
     void read(Parameter parameter, long first, ByteBuffer out) throws IOException;
+
+    /** A source whose matrices come from another one passes this on, so that a later QLoRA run keeps the adapters. */
+    @Override
+    default Optional<MergedAdapter> mergedAdapter(Parameter matrix) throws IOException {
+        return Optional.empty();
+    }
 
     /** Like {@link #read}, but rounds to bf16. Uses a bounded amount of memory. */
     default void readBf16(Parameter parameter, long first, ByteBuffer out) throws IOException {

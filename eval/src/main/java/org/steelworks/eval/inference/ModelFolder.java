@@ -23,6 +23,7 @@ import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.hub.HubName;
+import org.steelworks.core.model.MergedAdapter;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
@@ -229,6 +230,11 @@ public final class ModelFolder implements Closeable {
         @Override
         public void read(Parameter parameter, long first, ByteBuffer out) throws IOException {
             weights.read(parameter, first, out);
+        }
+
+        @Override
+        public Optional<MergedAdapter> mergedAdapter(Parameter matrix) throws IOException {
+            return weights.mergedAdapter(matrix);
         }
 
         @Override

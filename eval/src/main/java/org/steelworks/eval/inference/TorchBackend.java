@@ -91,7 +91,7 @@ record TorchBackend(
             original.read(parameter, first, out);
             digest.put(filled);
         });
-        DeviceVectors base = Nf4Loader.load(library, table, matrixType, files, Nf4Loader.Storage.PRIVATE);
+        DeviceVectors base = Nf4Loader.load(library, table, matrixType, files, original, Nf4Loader.Storage.PRIVATE);
         if (!(source instanceof AdaptedModel adapted)) {
             SteelDecoder network = new SteelDecoder(library, table, device.precision());
             digest.put(StandardCharsets.UTF_8.encode(LoraSpec.BaseFormat.NF4.key()));

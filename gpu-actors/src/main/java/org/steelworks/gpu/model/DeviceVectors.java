@@ -45,8 +45,8 @@ public final class DeviceVectors implements AutoCloseable {
     /** The element type of each device-only vector. */
     private Function<FlatVector, DType> deviceOnlyType = vector -> DType.F32;
 
-    /** The matmul vectors that are stored in 4 bits, by section. They have no tensor. */
-    private final Map<Integer, Nf4Matrices> quantized = new HashMap<>();
+    /** The matmul vectors that are stored in 4 bits or streamed, by section. They have no tensor. */
+    private final Map<Integer, LayerMatrices> quantized = new HashMap<>();
 
     /** The buffers that tensors view, apart from {@link #host}. */
     private final List<ByteBuffer> viewed = new ArrayList<>();
@@ -134,7 +134,7 @@ public final class DeviceVectors implements AutoCloseable {
         vectors[vector.ordinal()] = scope.own(library.toDevice(values, deviceOnlyType.apply(vector), vector.length()));
     }
 
-    void put(FlatVector vector, Nf4Matrices matrices) {
+    void put(FlatVector vector, LayerMatrices matrices) {
         quantized.put(vector.section(), matrices);
     }
 
@@ -299,8 +299,8 @@ public final class DeviceVectors implements AutoCloseable {
         return Optional.ofNullable(table.vector(section, VectorKind.FP32)).map(vector -> vectors[vector.ordinal()]);
     }
 
-    /** Returns a layer's matmul vector if it is stored in 4 bits. */
-    Optional<Nf4Matrices> quantized(int section) {
+    /** Returns a layer's matmul vector if it is stored in 4 bits or streamed. */
+    Optional<LayerMatrices> quantized(int section) {
         return Optional.ofNullable(base.quantized.get(section));
     }
 

@@ -8,6 +8,7 @@ import java.util.function.Consumer;
 import org.agrona.BufferUtil;
 import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.LoraAdapter;
+import org.steelworks.core.model.MergedAdapter;
 import org.steelworks.core.model.Nf4Layout;
 import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
@@ -20,14 +21,14 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**
  * Loads a frozen model with the matrices of its layers in 4 bits. They are quantized as they are read, so no layer is
- * ever in memory in its original type. Device thread only.
+ * ever in memory in its original type. Their {@link MergedAdapter}s are kept beside them. Device thread only.
  */
 public final class Nf4Loader {
     private static final int CHUNK_ELEMENTS = 1 << 18;
 
     /** Reads a model's original weights. */
     public interface Source {
-        /** Passes all of a vector's values to the sink, in order, as little-endian fp32. */
+        /** Passes all of a vector's values to the sink, in order, as little-endian fp32. The sink may change them. */
         void read(FlatVector vector, Consumer<ByteBuffer> sink) throws IOException;
 
         static Source of(ParameterTable table, LoraAdapter.ParameterReader reader) {
@@ -65,7 +66,12 @@ public final class Nf4Loader {
      * @param storage unused on a device with its own memory
      */
     public static DeviceVectors load(
-            KernelLibrary library, ParameterTable table, DType matrixType, Source source, Storage storage)
+            KernelLibrary library,
+            ParameterTable table,
+            DType matrixType,
+            Source source,
+            MergedAdapter.Reader adapters,
+            Storage storage)
             throws IOException {
         List<Nf4Layout> layouts = Nf4Layout.of(table, matrixType);
         boolean onHost = library.memory().placement().sharesHostMemory();
@@ -76,8 +82,9 @@ public final class Nf4Loader {
             DeviceTensor levels =
                     weights.scope().own(Nf4Matrices.levels(library, weights.retain(Nf4Matrices.levelsMemory())));
             for (Nf4Layout layout : layouts) {
+                LayerAdapters merged = LayerAdapters.read(table, layout.vector(), adapters);
                 SharedReadOnlyBuffer.Filler filler =
-                        into -> source.read(layout.vector(), new Nf4Encoder(layout, into)::put);
+                        into -> source.read(layout.vector(), merged.subtracting(new Nf4Encoder(layout, into)::put));
                 ByteBuffer stored;
                 if (onHost) {
                     stored = weights.retain(storage.fill(layout.vector(), layout.bytes(), filler));
@@ -86,7 +93,12 @@ public final class Nf4Loader {
                     filler.fill(stored);
                 }
                 if (layout.blocks() > 0) {
-                    weights.put(layout.vector(), Nf4Matrices.of(library, layout, stored, levels, weights.scope()));
+                    weights.put(
+                            layout.vector(),
+                            merged.addingTo(
+                                    Nf4Matrices.of(library, layout, stored, levels, weights.scope()),
+                                    library,
+                                    weights));
                 } else {
                     weights.put(layout.vector(), stored);
                 }

@@ -20,7 +20,7 @@ import org.steelworks.gpu.tensor.TensorScope;
  *
  * @param arguments the arguments of the kernel that expands it
  */
-record Nf4Matrices(KernelLibrary library, List<DeviceTensor> arguments) {
+record Nf4Matrices(KernelLibrary library, List<DeviceTensor> arguments) implements LayerMatrices {
     private static final int CODES_PER_WORD = 4;
     private static final int WORDS = 1 << Short.SIZE;
 
@@ -108,8 +108,8 @@ record Nf4Matrices(KernelLibrary library, List<DeviceTensor> arguments) {
         return steps.build().toArray();
     }
 
-    /** Returns the whole vector in the matmul dtype. The caller owns it. */
-    DeviceTensor expand() {
+    @Override
+    public DeviceTensor expand() {
         return library.kernel("nf4_expand").call(arguments.toArray(DeviceTensor[]::new));
     }
 }

@@ -2,8 +2,11 @@ package org.steelworks.gpu.state;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.generation.Base;
+import org.steelworks.core.model.MergedAdapter;
+import org.steelworks.core.model.Parameter;
 
 /**
  * Loads weights and optimizer state that no running worker holds, from a checkpoint or the recipe's initial weights.
@@ -27,6 +30,11 @@ public interface StateSource {
      */
     default String initialWeightsId() throws IOException {
         return "";
+    }
+
+    /** Returns the adapters that earlier QLoRA runs have merged into a matrix of a {@link #frozenBaseSource}. */
+    default Optional<MergedAdapter> mergedAdapter(Parameter matrix) throws IOException {
+        return Optional.empty();
     }
 
     /** Returns the source of the frozen base model's weights in a LoRA run. */

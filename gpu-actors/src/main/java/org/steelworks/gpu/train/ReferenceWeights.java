@@ -110,6 +110,7 @@ final class ReferenceWeights implements AutoCloseable {
                         }
                     }
                 },
+                source::mergedAdapter,
                 (vector, bytes, filler) -> share(weightsId, "nf4-" + matrixType.name(), vector, bytes, filler));
     }
 

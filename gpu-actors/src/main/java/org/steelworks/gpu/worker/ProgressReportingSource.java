@@ -2,8 +2,11 @@ package org.steelworks.gpu.worker;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.generation.Base;
+import org.steelworks.core.model.MergedAdapter;
+import org.steelworks.core.model.Parameter;
 import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.state.StateSource;
 
@@ -21,6 +24,11 @@ record ProgressReportingSource(StateSource source) implements StateSource {
     @Override
     public String initialWeightsId() throws IOException {
         return source.initialWeightsId();
+    }
+
+    @Override
+    public Optional<MergedAdapter> mergedAdapter(Parameter matrix) throws IOException {
+        return source.mergedAdapter(matrix);
     }
 
     @Override

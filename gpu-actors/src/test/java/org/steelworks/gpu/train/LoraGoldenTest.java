@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.zip.CRC32;
 import org.junit.jupiter.api.Test;
@@ -162,6 +163,7 @@ public class LoraGoldenTest {
                     base.table(),
                     type,
                     Nf4Loader.Source.of(base.table(), PackedWeights.Source.of(base)::read),
+                    matrix -> Optional.empty(),
                     Nf4Loader.Storage.PRIVATE);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

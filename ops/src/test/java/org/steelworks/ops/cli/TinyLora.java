@@ -60,7 +60,7 @@ public final class TinyLora {
                 8,
                 model,
                 null,
-                AdaptedModel.identify(base, baseSpec),
+                AdaptedModel.identify(base, model),
                 OptimizerName.ADAMW);
         new CheckpointPublisher(store, 1).publish(metadata, List.of(group));
         RunTokenizer.copy(base, run);

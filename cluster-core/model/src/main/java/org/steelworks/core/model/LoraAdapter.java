@@ -6,6 +6,7 @@ import java.nio.ByteOrder;
 import java.nio.FloatBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.steelworks.core.spec.LoraSpec;
@@ -24,7 +25,29 @@ public record LoraAdapter(int rank, float scale, SortedMap<String, LowRank> modu
     public static final String B_SUFFIX = ".lora_B.weight";
 
     /** A of shape [rank, inputs] and B of shape [outputs, rank], both row-major. */
-    public record LowRank(float[] a, float[] b) {}
+    public record LowRank(float[] a, float[] b) {
+        /** Adds {@code scale * B A} to a range of the matrix. */
+        void addTo(int rank, float scale, long startIndex, FloatBuffer range) {
+            int inFeatures = a.length / rank;
+            float[] sums = new float[inFeatures];
+            float[] row = new float[inFeatures];
+            for (int position = 0; position < range.limit(); ) {
+                int rowIndex = (int) ((startIndex + position) / inFeatures);
+                int startColumn = (int) ((startIndex + position) % inFeatures);
+                int count = Math.min(inFeatures - startColumn, range.limit() - position);
+                Arrays.fill(sums, 0);
+                for (int k = 0; k < rank; k++) {
+                    // equal indices in both arrays let the JIT compiler vectorize the loop
+                    System.arraycopy(a, k * inFeatures + startColumn, row, 0, count);
+                    addScaled(sums, b[rowIndex * rank + k], row, count);
+                }
+                range.get(position, row, 0, count);
+                addScaled(row, scale, sums, count);
+                range.put(position, row, 0, count);
+                position += count;
+            }
+        }
+    }
 
     /** Reads a range of a parameter as little-endian fp32, up to the buffer's limit. */
     public interface ParameterReader {
@@ -80,30 +103,18 @@ public record LoraAdapter(int rank, float scale, SortedMap<String, LowRank> modu
      * @param startIndex the index of the range's first element within the parameter
      */
     public void mergeInto(Parameter parameter, long startIndex, FloatBuffer range) {
-        LowRank module = parameter.name().endsWith(".weight")
-                ? modules.get(parameter.name().substring(0, parameter.name().lastIndexOf('.')))
-                : null;
-        if (module == null) {
-            return;
-        }
-        int inFeatures = module.a.length / rank;
-        float[] sums = new float[inFeatures];
-        float[] row = new float[inFeatures];
-        for (int position = 0; position < range.limit(); ) {
-            int rowIndex = (int) ((startIndex + position) / inFeatures);
-            int startColumn = (int) ((startIndex + position) % inFeatures);
-            int count = Math.min(inFeatures - startColumn, range.limit() - position);
-            Arrays.fill(sums, 0);
-            for (int k = 0; k < rank; k++) {
-                // equal indices in both arrays let the JIT compiler vectorize the loop
-                System.arraycopy(module.a, k * inFeatures + startColumn, row, 0, count);
-                addScaled(sums, module.b[rowIndex * rank + k], row, count);
-            }
-            range.get(position, row, 0, count);
-            addScaled(row, scale, sums, count);
-            range.put(position, row, 0, count);
-            position += count;
-        }
+        moduleOf(parameter).ifPresent(module -> module.addTo(rank, scale, startIndex, range));
+    }
+
+    /** Returns what {@link #mergeInto} adds to a base weight. */
+    public Optional<MergedAdapter> partOf(Parameter parameter) {
+        return moduleOf(parameter).map(module -> new MergedAdapter(rank, module.a, module.b).times(scale));
+    }
+
+    private Optional<LowRank> moduleOf(Parameter parameter) {
+        String name = parameter.name();
+        return Optional.ofNullable(
+                name.endsWith(".weight") ? modules.get(name.substring(0, name.lastIndexOf('.'))) : null);
     }
 
     private static void addScaled(float[] sums, float factor, float[] values, int count) {

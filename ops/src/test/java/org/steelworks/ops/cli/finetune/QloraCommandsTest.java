@@ -8,6 +8,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
@@ -16,16 +18,19 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.checkpoint.huggingface.MergedAdapterFile;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.huggingface.Nf4Source;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.spec.LoraSpec;
+import org.steelworks.core.spec.Thinking;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.Nf4;
 import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.cli.Steel;
@@ -89,6 +94,66 @@ class QloraCommandsTest {
         assertThat(logits(adapter, libtorch)).containsExactly(expected, within(1e-4f));
         assertThat(merged.resolve("README.md")).content().contains("NF4");
         assertThat(adapter.resolve("README.md")).content().contains(base.toString(), "NF4", "BitsAndBytesConfig");
+    }
+
+    /** The logits of a model as the base of another QLoRA run, on the CPU decoder and with libtorch. */
+    private static void assertSurvivesQuantizing(Path model, float tolerance) throws IOException {
+        float[] expected = logits(model);
+        for (Placement placement : List.of(Placement.HOST, Placement.HOST_APART)) {
+            try (LanguageModel quantized = LanguageModel.load(
+                    new ModelChoice(model, null, null, Thinking.AUTO, true),
+                    new ModelDevice(placement, 1, TrainSpec.Precision.FP32))) {
+                assertThat(quantized.nextTokenLogits(new int[] {5, 9, 200}, () -> false))
+                        .as("%s on %s", model, placement)
+                        .containsExactly(expected, within(tolerance));
+            }
+        }
+    }
+
+    @Test
+    void shouldKeepWhatQloraHasLearntWhenAnyFormOfItIsQuantizedAgain() throws IOException {
+        Path merged = export("merged", run);
+        Path second = TinyLora.writeRun(folder.resolve("second"), merged, 2, LoraSpec.BaseFormat.NF4);
+        Path unquantized = TinyLora.writeRun(folder.resolve("lora"), merged, 3);
+        Path tokens = Files.writeString(folder.resolve("tokens.txt"), "lighthouse\n");
+
+        for (Path model : List.of(
+                run,
+                merged,
+                export("adapter", run, "--adapter"),
+                export("second-merged", second),
+                export("lora-merged", unquantized),
+                export("mean", second, "--average-with", unquantized, "--average-with", merged),
+                export("edited", second, "--layers=0,2", "--add-tokens", tokens))) {
+            // Subtracting the adapters rounds each block's scale in fp32.
+            assertSurvivesQuantizing(model, 1e-3f);
+        }
+        assertThat(export("second-adapter", second, "--adapter").resolve("README.md"))
+                .content()
+                .contains("Do not quantize")
+                .doesNotContain("BitsAndBytesConfig");
+        assertThat(export("plain", TinyLora.writeRun(folder.resolve("plain-lora"), base, 1))
+                        .resolve(MergedAdapterFile.FILE))
+                .doesNotExist();
+    }
+
+    @Test
+    void shouldNameMergedAdaptersThatAreDamagedForeignOrMissing() throws IOException {
+        Path merged = export("merged", run);
+        Path second = TinyLora.writeRun(folder.resolve("second"), merged, 2, LoraSpec.BaseFormat.NF4);
+        Path file = merged.resolve(MergedAdapterFile.FILE);
+        Path pruned = export("pruned", run, "--layers=0");
+
+        Files.copy(file, pruned.resolve(MergedAdapterFile.FILE), StandardCopyOption.REPLACE_EXISTING);
+        assertThat(Steel.expectFailure("export", pruned, "--out", folder.resolve("copy")))
+                .contains(MergedAdapterFile.FILE, "no place for model.layers.1");
+
+        Files.write(file, Arrays.copyOf(Files.readAllBytes(file), (int) Files.size(file) - 1));
+        assertThatThrownBy(() -> logits(second)).hasMessageContainingAll(MergedAdapterFile.FILE, "export or copy");
+        assertThat(logits(merged)).isNotEmpty();
+
+        Files.delete(file);
+        assertThatThrownBy(() -> logits(second)).hasMessageContaining("is for another base model");
     }
 
     @Test

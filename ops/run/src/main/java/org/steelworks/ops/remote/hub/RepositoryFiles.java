@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.steelworks.checkpoint.huggingface.MergedAdapterFile;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.core.hub.HubException;
@@ -54,7 +55,10 @@ public final class RepositoryFiles {
         }
         if (part == HubPart.MODEL) {
             files.add("generation_config.json");
-            files.addAll(allFiles ? List.of(INDEX, ModelLicence.CARD, ModelLicence.FILE) : List.of());
+            files.addAll(
+                    allFiles
+                            ? List.of(INDEX, MergedAdapterFile.FILE, ModelLicence.CARD, ModelLicence.FILE)
+                            : List.of());
         }
         return files;
     }

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.steelworks.checkpoint.huggingface.MergedAdapterFile;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.s3.S3Url;
@@ -22,7 +23,7 @@ public record S3Input(S3Url url, Part part) {
         /** The shard index, which holds the token counts, and the copy of the tokenizer. */
         INDEX("index\\.json|tokenizer/[^/]*"),
         /** A Hugging Face model, without its subfolders and weights in other formats. */
-        MODEL("[^/]*\\.safetensors|" + Part.METADATA_FILES),
+        MODEL("[^/]*\\.safetensors|" + MergedAdapterFile.FILE + "|" + Part.METADATA_FILES),
         /** A model's configuration, tokenizer and licence. */
         DESCRIPTION(Part.METADATA_FILES);
 

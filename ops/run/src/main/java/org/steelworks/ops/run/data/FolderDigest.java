@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.util.List;
+import org.steelworks.checkpoint.huggingface.MergedAdapterFile;
 import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.io.Disk;
@@ -46,11 +47,17 @@ final class FolderDigest {
     }
 
     private static boolean isModel(String name, List<String> weights) {
-        return weights.contains(name) || name.equals(RepositoryFiles.CONFIG) || name.equals(RepositoryFiles.INDEX);
+        return weights.contains(name)
+                || name.equals(MergedAdapterFile.FILE)
+                || name.equals(RepositoryFiles.CONFIG)
+                || name.equals(RepositoryFiles.INDEX);
     }
 
     private static boolean isHashed(Path file) {
         String name = file.getFileName().toString();
-        return name.endsWith(".safetensors") || name.equals("config.json") || name.endsWith(".safetensors.index.json");
+        return name.endsWith(".safetensors")
+                || name.equals(MergedAdapterFile.FILE)
+                || name.equals("config.json")
+                || name.endsWith(".safetensors.index.json");
     }
 }

@@ -151,9 +151,7 @@ public final class RunDataState {
         RunDataFile record = record(spec, dir, stored, listing);
         String recipeDigest = digest(spec, dir, record, listing);
         ModelSource model = spec.model();
-        BaseModel base = model.spec().hasLora()
-                ? AdaptedModel.identify(Path.of(model.init()), model.spec().base())
-                : null;
+        BaseModel base = model.spec().hasLora() ? AdaptedModel.identify(Path.of(model.init()), model.spec()) : null;
         return new RunDataState(spec, record, listing, new Digests(recipeDigest, tokenizerDigest, base));
     }
 

@@ -126,6 +126,7 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
                 table,
                 precision == TrainSpec.Precision.BF16_MIXED ? DType.BF16 : DType.F32,
                 Nf4Loader.Source.of(table, model.source()::read),
+                model.source(),
                 Nf4Loader.Storage.PRIVATE);
     }
 

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.function.Predicate;
+import org.steelworks.checkpoint.huggingface.MergedAdapterFile;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.core.io.Disk;
 
@@ -31,6 +32,7 @@ public final class FileCopies {
         String name = file.getFileName().toString();
         return Files.isRegularFile(file)
                 && (name.matches(".*\\.(safetensors|json|txt|jinja|model)")
+                        || name.equals(MergedAdapterFile.FILE)
                         || name.equals(ModelLicence.CARD)
                         || ModelLicence.isLicenceFile(name));
     }

@@ -6,6 +6,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.UUID;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.steelworks.checkpoint.bucket.BucketGroupReader;
@@ -16,6 +17,8 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.io.Disk;
+import org.steelworks.core.model.MergedAdapter;
+import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterInit;
 import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
@@ -102,12 +105,22 @@ public final class RunStateSource implements StateSource {
         }
     }
 
-    private void readInitial(Bucket bucket, ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment)
-            throws IOException {
+    @Override
+    public Optional<MergedAdapter> mergedAdapter(Parameter matrix) throws IOException {
+        openInitial();
+        return pretrainedModel == null ? Optional.empty() : pretrainedModel.mergedAdapter(matrix);
+    }
+
+    private void openInitial() throws IOException {
         // A LoRA adapter is always initialized randomly from the seed.
         if (!setup.init().isEmpty() && pretrainedModel == null && !setup.model().hasLora()) {
             pretrainedModel = ModelImport.open(Path.of(setup.init()), setup.model());
         }
+    }
+
+    private void readInitial(Bucket bucket, ByteBuffer weights, ByteBuffer firstMoment, ByteBuffer secondMoment)
+            throws IOException {
+        openInitial();
         for (ParameterPiece piece : table.pieces()) {
             if (piece.vector() == bucket.vector()) {
                 fill(piece, bucket, weights);
