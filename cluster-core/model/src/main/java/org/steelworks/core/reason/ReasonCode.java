@@ -167,6 +167,9 @@ public enum ReasonCode {
     UNTEMPERED_LOSS("this run keeps the loss of the earlier release that accepted it or its parent: it samples at"
             + " grpo.temperature {0}, but trains the policy at temperature 1. To train the sampled policy, start a new"
             + " run, for example with model.init: RUN@STEP"),
+    QUANTIZING_COSTS("quantizing the starting model to 4 bits changes its loss from {0} to {1} on {2} tokens of the"
+            + " run's data, which is far more than usual. If QLoRA has trained that model, this run loses that training:"
+            + " start from its run or adapter, or export it again. Otherwise use LoRA without lora.base: nf4"),
     REWARD_UNCONFIRMED("the replies of the reward program {0} cannot be confirmed, because it is not seen to finish"
             + " with each line. If it ever prints a second line for one input, rewards may be wrong until that line"
             + " arrives and fails the job. To rule that out, run it directly on Linux, and let its main thread read"

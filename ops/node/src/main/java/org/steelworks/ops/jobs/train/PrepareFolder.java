@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Objects;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.RunSpec;
@@ -13,6 +14,7 @@ import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.remote.s3.FetchInputs;
 import org.steelworks.ops.remote.s3.S3Input;
+import org.steelworks.ops.run.finetune.QuantizationCheck;
 import org.steelworks.ops.run.finetune.ReferencePass;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.history.EarlierAttempt;
@@ -46,8 +48,14 @@ record PrepareFolder(
      *
      * @param examplesSummary a summary of the examples if they were just tokenized, otherwise empty
      * @param inputChanges a warning for each input that has changed since the run began
+     * @param quantization a warning about the quantized starting model, or {@link Reason#NONE}
      */
-    record Prepared(RunSpec.Training spec, Arithmetic arithmetic, String examplesSummary, List<String> inputChanges) {}
+    record Prepared(
+            RunSpec.Training spec,
+            Arithmetic arithmetic,
+            String examplesSummary,
+            List<String> inputChanges,
+            Reason quantization) {}
 
     @Override
     public ChildTask.Kind kind() {
@@ -90,7 +98,8 @@ record PrepareFolder(
                 spec,
                 TuningRun.firstArithmetic(spec, dir),
                 wasEncoded ? "" : TuningRun.examples(spec, dir),
-                inputChanges);
+                inputChanges,
+                QuantizationCheck.warning(spec, dir));
     }
 
     private void fetchInputs(TaskProgress progress) throws IOException {

@@ -149,6 +149,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private String examplesSummary = "";
     /** The warnings about changed inputs, which become events once the run's files exist. */
     private List<String> inputChanges = List.of();
+    /** The warning about the quantized starting model, which likewise becomes an event. */
+    private Reason quantizationWarning = Reason.NONE;
     /** Why the run cannot begin, or null. */
     private Throwable failure;
 
@@ -435,6 +437,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         storedRecord = prepared.storedRecord();
         examplesSummary = prepared.run().examplesSummary();
         inputChanges = prepared.run().inputChanges();
+        quantizationWarning = prepared.run().quantization();
         ActorRef<RunFeeder.Report> reports = getContext().messageAdapter(RunFeeder.Report.class, FeederReport::new);
         feeder = getContext()
                 .spawn(
@@ -629,10 +632,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 getContext().getSystem().settings().config());
         getContext().spawn(ShardScrubber.create(files, feeder, dataState.sampleBytes(), checkRate), "shard-scrubber");
         examplesSummary.lines().forEach(line -> files.event(RunNotice.of(RunNotice.Type.EXAMPLES, 0, "", -1, line)));
-        Reason untempered = SettingsRule.checkTemperature(spec, firstArithmetic);
-        if (!untempered.isEmpty()) {
-            files.event(RunNotice.of(RunNotice.Type.WARNING, 0, "", -1, untempered));
-        }
+        Stream.of(SettingsRule.checkTemperature(spec, firstArithmetic), quantizationWarning)
+                .filter(warning -> !warning.isEmpty())
+                .forEach(warning -> files.event(RunNotice.of(RunNotice.Type.WARNING, 0, "", -1, warning)));
         List<String> teachers = Stream.concat(
                         Stream.of(spec.train()), opened.replay().stream().map(ReplayStage::train))
                 .flatMap(train -> train.distill().stream())
