@@ -56,16 +56,20 @@ record ExampleFiles(ExamplesSpec.Source source, List<Path> paths, List<String> n
     }
 
     /**
-     * Opens a dataset file. A JSONL file of message lists starts like a JSON array, so a file is read as JSONL if its
-     * first array element is a message.
+     * Opens a dataset file. An array of messages is one row, whether it fills a line or the whole file.
      */
     static RowFile open(ExamplesSpec spec, Path path) throws IOException {
         FieldMap fields = new FieldMap(spec.fields());
         List<String> columns =
                 fields.columns().values().stream().flatMap(List::stream).toList();
         return RowFile.of(path, TableLayout.ofTexts(columns))
-                .asLinesIf(ExampleReader::isMessage)
+                .withArrayRows(ExampleReader::isMessage)
                 .withClassNamesIn(fields::showsClassName);
+    }
+
+    /** The name of the file or folder, under which reports count its fields. */
+    String name() {
+        return Path.of(source.path()).getFileName().toString();
     }
 
     /** Counts the rows in the files, stopping at {@code limit}. */

@@ -113,12 +113,13 @@ public final class ExampleScan {
     /** Reads the preference pairs in the validation files, skipping those that define tools. */
     public static List<Example.Pair> heldOutPairs(ExamplesSpec spec) throws IOException {
         List<Example.Pair> pairs = new ArrayList<>();
-        scan(spec, RunKind.DPO, ExampleFiles.validation(spec), example -> {
-            if (example.conversation().tools() == null) {
-                pairs.add((Example.Pair) example);
+        RowReader reader = new RowReader(spec, RunKind.DPO, AnswerKeyRule.NONE);
+        for (ExampleFiles source : ExampleFiles.validation(spec)) {
+            for (Path path : source.paths()) {
+                ExampleFiles.open(spec, path).forEach(line -> reader.readWithoutTools(line)
+                        .ifPresent(pair -> pairs.add((Example.Pair) pair)));
             }
-            return true;
-        });
+        }
         return pairs;
     }
 

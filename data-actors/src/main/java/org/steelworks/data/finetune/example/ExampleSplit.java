@@ -1,6 +1,8 @@
 package org.steelworks.data.finetune.example;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -27,7 +29,9 @@ import org.steelworks.data.finetune.column.LabelSpellings;
 import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.ExampleReader;
 import org.steelworks.data.finetune.row.FieldMap;
+import org.steelworks.data.finetune.row.FieldUse;
 import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.data.finetune.row.Use;
 import org.steelworks.data.read.input.RowFile;
 import org.steelworks.data.read.record.JsonRow;
 import org.steelworks.data.read.record.RawLine;
@@ -154,8 +158,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
         List<Question> questions = new ArrayList<>();
         for (ExampleFiles source : ExampleFiles.validation(spec)) {
             for (Path path : source.paths()) {
-                ExampleFiles.open(spec, path).forEach(line -> example(reader, line)
-                        .filter(example -> example.conversation().tools() == null)
+                ExampleFiles.open(spec, path).forEach(line -> reader.readWithoutTools(line)
                         .ifPresent(example -> questions.add(Question.of(example)
                                 .withAnswersOf(line, reader.reader().fields()))));
             }
@@ -215,25 +218,25 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                 source.notes().forEach(tally::note);
                 for (Path path : source.paths()) {
                     RowFile file = ExampleFiles.open(spec, path);
-                    file.forEach(line -> read(file, line));
+                    file.forEach(line -> read(source.name(), file, line));
                     file.notes().forEach(note -> tally.note(path + ": " + note));
                 }
             }
         }
 
-        private void read(RowFile file, RawLine line) throws IOException {
+        private void read(String source, RowFile file, RawLine line) throws IOException {
             List<Example> usable = new ArrayList<>();
             RowOutcome outcome = reader.readUsable(line, usable::add);
-            tally.add(file.path().getFileName().toString(), file, outcome);
+            tally.add(source, file, outcome);
             if (outcome instanceof RowOutcome.Invalid row && firstInvalid.isEmpty()) {
                 firstInvalid = InputReport.escapeControlCharacters(InvalidRowsFile.describe(file, row));
             }
             for (Example example : usable) {
-                add(example, line);
+                add(example, line, outcome.fieldUses());
             }
         }
 
-        private void add(Example example, RawLine line) throws IOException {
+        private void add(Example example, RawLine line, List<FieldUse> uses) throws IOException {
             Question question = Question.of(example);
             onAnswer.accept(question.answer());
             String prompt = question.prompt().stream().map(ChatMessage::text).collect(Collectors.joining("\0"));
@@ -264,6 +267,14 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             }
             JsonNode row = JsonRow.of(line, ReadingRules.CORRECTED, ExampleReader::isBareList)
                     .object();
+            JsonNode tools = example.conversation().tools();
+            if (tools != null && uses.stream().noneMatch(field -> field.use() == Use.TOOLS)) {
+                // The system message defines them. The column keeps the row out of the report's questions.
+                ObjectNode columns = row instanceof ObjectNode object
+                        ? object
+                        : JsonNodeFactory.instance.objectNode().set("messages", row);
+                row = columns.set("tools", tools);
+            }
             ByteBuffer bytes = StandardCharsets.UTF_8.encode(row + "\n");
             rows.put(
                     contentHash,

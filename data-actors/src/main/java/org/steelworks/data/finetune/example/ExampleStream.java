@@ -51,7 +51,7 @@ final class ExampleStream {
             throws IOException {
         Function<RawLine, RowOutcome> encoder =
                 encoderFactory.apply(files.source().learn());
-        String name = Path.of(files.source().path()).getFileName().toString();
+        String name = files.name();
         files.notes().forEach(tally::note);
         try (OrderedTasks<List<RowOutcome>> tasks = new OrderedTasks<>("examples", threads)) {
             for (Path path : files.paths()) {

@@ -1,16 +1,22 @@
 package org.steelworks.data.finetune.example;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.ExampleFormat;
 import org.steelworks.data.finetune.row.ExampleReader;
 import org.steelworks.data.finetune.row.FieldMap;
 import org.steelworks.data.finetune.row.RowValue;
+import org.steelworks.data.finetune.row.Use;
 import org.steelworks.data.read.record.JsonRow;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.ReadingRules;
@@ -44,6 +50,31 @@ record RowReader(ExamplesSpec spec, ExampleReader reader, AnswerKeyRule referenc
             onUsable.accept(example);
             return RowOutcome.Used.withoutTokens(line.number(), example, row);
         });
+    }
+
+    /**
+     * Reads a held-out row for a report. Returns empty if it is invalid or has a column of tools. Tools in a system
+     * message stay text, because stored answers refer to these rows by position.
+     */
+    Optional<Example> readWithoutTools(RawLine line) {
+        List<Example> found = new ArrayList<>();
+        read(line, (example, row) -> {
+            if (example.conversation().tools() == null) {
+                found.add(example);
+            } else if (!hasToolsColumn(row)) {
+                Map<FieldRole, String> fields = new HashMap<>(spec.fields());
+                fields.put(FieldRole.TOOLS, "");
+                ExampleReader asText = new ExampleReader(reader.kind(), reader.form(), new FieldMap(fields));
+                ExampleSplit.example(new RowReader(spec, asText, referenceAnswerRule), line)
+                        .ifPresent(found::add);
+            }
+            return null;
+        });
+        return found.stream().findFirst();
+    }
+
+    private static boolean hasToolsColumn(RowValue row) {
+        return row.uses((use, text) -> true).stream().anyMatch(field -> field.use() == Use.TOOLS);
     }
 
     /** @param onExample computes the outcome for a valid example and its row */

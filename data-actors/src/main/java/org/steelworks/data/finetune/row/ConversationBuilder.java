@@ -1,6 +1,5 @@
 package org.steelworks.data.finetune.row;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,13 +18,14 @@ final class ConversationBuilder {
     private static final List<String> QUESTION_FIELDS = List.of("question", "query", "problem");
 
     private final MessageReader messageReader;
+    private final TextTools tools;
     private final List<Turn> turns = new ArrayList<>();
     private ParsedConversation.Form form = ParsedConversation.Form.FIELDS;
-    private RowValue tools;
     private boolean isMessageList;
     private boolean isTranscript;
 
-    ConversationBuilder(MessageReader messageReader) {
+    ConversationBuilder(MessageReader messageReader, TextTools tools) {
+        this.tools = tools;
         this.messageReader = messageReader;
     }
 
@@ -41,7 +41,9 @@ final class ConversationBuilder {
      */
     boolean read(RowFields row, ParsedConversation.Form preferredForm) {
         RowValue toolsField = row.get(FieldRole.TOOLS, Turns.TOOL_FIELDS);
-        tools = toolsField == null || toolsField.parsed().isEmpty() ? tools : toolsField;
+        if (toolsField != null && !toolsField.parsed().isEmpty()) {
+            tools.setColumn(toolsField);
+        }
         addSystemPrompt(row.get(FieldRole.SYSTEM, SYSTEM_FIELDS));
         RowValue history = row.get(FieldRole.HISTORY, Turns.HISTORY_FIELDS);
         if (history != null && !history.isEmpty()) {
@@ -224,7 +226,7 @@ final class ConversationBuilder {
      *     prompt.
      */
     List<Turn> answer(RowValue value, boolean isPair) {
-        ConversationBuilder nested = new ConversationBuilder(messageReader);
+        ConversationBuilder nested = new ConversationBuilder(messageReader, tools);
         if (MessageReader.messagesIn(value) != null
                 || (isPair && !Transcript.turns(value).isEmpty())) {
             nested.list(value);
@@ -240,10 +242,11 @@ final class ConversationBuilder {
                     "one answer; data.fields can name one, such as " + value.location() + ".0");
         }
         Turn turn = new Turn(Turn.ASSISTANT, value.location());
-        return List.of(
+        return tools.read(
                 isTranscript && value.node().isTextual()
                         ? turn.append(value.scalar().strip(), value)
-                        : messageReader.text(value, turn));
+                        : messageReader.text(value, turn),
+                null);
     }
 
     static boolean hasUserTurn(List<Turn> turns) {
@@ -257,7 +260,15 @@ final class ConversationBuilder {
     }
 
     private void add(Turn turn) {
-        Turn last = turns.isEmpty() ? null : turns.get(turns.size() - 1);
+        tools.read(turn, last()).forEach(this::addOrMerge);
+    }
+
+    private Turn last() {
+        return turns.isEmpty() ? null : turns.get(turns.size() - 1);
+    }
+
+    private void addOrMerge(Turn turn) {
+        Turn last = last();
         if (last == null || !last.hasRole(Turn.ASSISTANT) || !turn.hasRole(Turn.ASSISTANT)) {
             turns.add(turn);
         } else if (!last.tryMerge(turn)) {
@@ -285,12 +296,7 @@ final class ConversationBuilder {
         return isMessageList;
     }
 
-    /** Marks the tool definitions as used and returns them, or returns null if there are none. */
-    JsonNode consumeTools() {
-        if (tools == null) {
-            return null;
-        }
-        tools.use(Use.TOOLS, "");
-        return tools.parsed().node();
+    TextTools tools() {
+        return tools;
     }
 }

@@ -66,8 +66,12 @@ public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap
         }
         boolean readsReasoning =
                 !row.isMapped(FieldRole.REASONING) || row.mapped().get(FieldRole.REASONING) != null;
+        TextTools tools = new TextTools(!kind.readsPromptsOnly());
+        if (fields.disables(FieldRole.TOOLS)) {
+            tools.turnOff();
+        }
         ConversationBuilder dialogue =
-                new ConversationBuilder(new MessageReader(readsReasoning, !kind.comparesAnswers()));
+                new ConversationBuilder(new MessageReader(readsReasoning, !kind.comparesAnswers()), tools);
         boolean hasQuestion = dialogue.read(row, form);
         RowValue chosen = row.get(FieldRole.CHOSEN, CHOSEN_FIELDS);
         RowValue rejected = row.get(FieldRole.REJECTED, REJECTED_FIELDS);
@@ -369,7 +373,7 @@ public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap
         }
         if (referenceTurn != null) {
             referenceTurn.buildAndMarkUsed(Use.KEY);
-            fields.put(ANSWER, referenceTurn.content());
+            fields.put(ANSWER, referenceTurn.writtenContent());
         }
         boolean undesirable = (fallsBackToSftAnswer || row.isMapped(FieldRole.LABEL)) && isUndesirable(row, dialogue);
         JsonNode answer = exactAnswer(row, referenceAnswer).orElse(fields.get(ANSWER));
@@ -406,8 +410,10 @@ public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap
 
     private static ParsedConversation toConversation(ConversationBuilder dialogue, List<Turn> turns, Use answerUse) {
         return new ParsedConversation(
-                turns.stream().map(turn -> toMessage(turn, answerUse)).toList(),
-                dialogue.consumeTools(),
+                dialogue.tools().withoutToolPrompt(turns).stream()
+                        .map(turn -> toMessage(turn, answerUse))
+                        .toList(),
+                dialogue.tools().consume(),
                 dialogue.form());
     }
 

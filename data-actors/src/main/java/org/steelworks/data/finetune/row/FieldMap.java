@@ -105,6 +105,10 @@ public final class FieldMap {
                 : Optional.empty();
     }
 
+    boolean disables(FieldRole role) {
+        return "".equals(mappings.get(role));
+    }
+
     /** Returns the columns that each role's mapping references. */
     public Map<FieldRole, List<String>> columns() {
         return new EnumMap<>(columns);

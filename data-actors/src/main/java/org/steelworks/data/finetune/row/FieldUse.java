@@ -5,6 +5,6 @@ package org.steelworks.data.finetune.row;
  *
  * @param field its path without list indexes, such as {@code messages[].name}
  * @param use null if the field was not used
- * @param example an excerpt of the value if it was not used, otherwise empty
+ * @param example an excerpt of the value if it was not used, the cause of an {@link Use#UNREAD_CALL}, otherwise empty
  */
 public record FieldUse(String field, Use use, String example) {}

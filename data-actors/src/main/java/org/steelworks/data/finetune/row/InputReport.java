@@ -33,7 +33,7 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
      * @param source the name of the recipe's path
      * @param use null if the field was not used
      * @param rows the number of rows that have the field with this use
-     * @param example the start of the first unused value, or empty for a used field
+     * @param example the first row's {@link FieldUse#example}
      */
     public record Field(String source, String name, String use, long rows, String example) {}
 
@@ -77,9 +77,15 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
         List<Field> unused =
                 fields.stream().filter(field -> field.use() == null).toList();
         lines.add(fields.stream()
-                .filter(field -> field.use() != null)
+                .filter(field -> field.use() != null && !isUnreadCall(field))
                 .map(field -> field.name() + " as " + field.use() + " (" + rows(field.rows()) + ")")
                 .collect(Collectors.joining(", ", source + ": used ", "")));
+        fields.stream()
+                .filter(InputReport::isUnreadCall)
+                .forEach(field -> lines.add("warning: " + source + ": " + field.name()
+                        + " has a <tool_call> that stays text in "
+                        + rows(field.rows()) + ", and may not be in the model's format of tool calls. In the first, "
+                        + field.example() + ". Define each tool in tools, and write its calls in tool_calls"));
         if (!unused.isEmpty()) {
             lines.add(unused.stream()
                     .map(Field::name)
@@ -88,6 +94,10 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
             unused.forEach(field -> lines.add(
                     "  " + field.name() + ": " + rows(field.rows()) + ", such as \"" + field.example() + "\""));
         }
+    }
+
+    private static boolean isUnreadCall(Field field) {
+        return Use.UNREAD_CALL.description().equals(field.use());
     }
 
     private static String rows(long count) {

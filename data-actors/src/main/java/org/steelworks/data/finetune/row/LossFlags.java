@@ -7,9 +7,11 @@ import java.util.Optional;
 import java.util.Set;
 import org.steelworks.text.chat.InvalidConversation;
 
-/** Reads the per-message loss-mask keys of the OpenAI, ms-swift, axolotl and torchtune formats. */
+/** Reads the per-message loss-mask keys of the OpenAI, ms-swift, axolotl, torchtune and LLaMA-Factory formats. */
 final class LossFlags {
-    private static final List<String> LOSS_KEYS = List.of("weight", "loss", "train", "training", "loss_mask");
+    private static final String LOSS_WEIGHT = "loss_weight";
+    private static final List<String> LOSS_KEYS =
+            List.of("weight", "loss", "train", "training", "loss_mask", LOSS_WEIGHT);
     private static final String MASKED_KEY = "masked";
     private static final List<String> SPAN_KEYS = List.of("train_detail", "training_detail");
 
@@ -50,6 +52,14 @@ final class LossFlags {
                 }
                 turn.trackMetadata(flag, Use.LOSS);
             }
+        }
+    }
+
+    /** Marks the weight that LLaMA-Factory gives every message of a pair as used, if it only says which are answers. */
+    static void acceptDefault(RowValue message, Turn turn) {
+        RowValue weight = message.field(LOSS_WEIGHT);
+        if (weight != null && parseBoolean(weight).equals(Optional.of(turn.hasRole(Turn.ASSISTANT)))) {
+            turn.trackMetadata(weight, Use.LOSS);
         }
     }
 

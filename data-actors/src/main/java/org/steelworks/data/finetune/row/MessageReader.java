@@ -25,7 +25,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
             Stream.concat(Turns.CONTENT_FIELDS.stream(), Stream.of("parts")).toList();
     private static final List<String> REASONING_KEYS = List.of("reasoning_content", "thinking", "reasoning");
     private static final List<String> TOOL_CALL_KEYS = List.of("tool_calls", "function_call", "function_calls");
-    private static final List<String> ARGUMENT_KEYS = List.of("arguments", "parameters", "input", "args");
+    static final List<String> ARGUMENT_KEYS = List.of("arguments", "parameters", "input", "args");
     /** Roles whose message content is a tool call. */
     private static final List<String> TOOL_CALL_ROLES = List.of("function_call", "tool_call");
 
@@ -154,6 +154,8 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
     void applyLossFlags(RowValue item, Turn turn) {
         if (readsLossFlags) {
             LossFlags.apply(item, turn);
+        } else {
+            LossFlags.acceptDefault(item, turn);
         }
     }
 
@@ -167,7 +169,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
     private void content(RowValue value, Turn turn, List<Turn> toolResults) {
         JsonNode node = value.node();
         boolean isParts =
-                node.isArray() && (node.path(0).isTextual() || node.path(0).has("text"));
+                node.isArray() && (node.path(0).isTextual() || node.path(0).has("text") || isTextValue(node.path(0)));
         if (turn.hasRole(Turn.TOOL) && node.isContainerNode() && !isParts) {
             turn.append(node.toString(), value);
         } else if (node.isArray()) {
@@ -183,6 +185,16 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         }
     }
 
+    /** Whether an object is a text part of LLaMA-Factory. A tool's own JSON may have a {@code value} too. */
+    private static boolean isTextValue(JsonNode part) {
+        return part.path("type").asText().equals("text")
+                && part.path("value").isTextual()
+                && part.properties().stream()
+                                .filter(field -> !field.getValue().isNull())
+                                .count()
+                        == 2;
+    }
+
     private void part(RowValue part, Turn turn, List<Turn> toolResults) {
         if (part.node().isTextual()) {
             turn.append(part.scalar(), part);
@@ -192,11 +204,13 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         String kind = type == null ? "text" : type.scalar();
         RowValue text = part.field(kind.equals("text") ? List.of("text", "content", "value") : List.of("text"));
         if (kind.equals("thinking") || kind.equals("reasoning")) {
-            turn.addReasoning(readsReasoning ? part.field(List.of(kind, "text")) : null);
+            turn.addReasoning(readsReasoning ? part.field(List.of(kind, "text", "value")) : null);
+        } else if (kind.equals("tool_call") && part.field("value") != null && turn.hasRole(Turn.ASSISTANT)) {
+            calls(part.field("value").parsed(), turn);
         } else if (kind.equals("tool_use")) {
             call(part, part, turn);
         } else if (kind.equals("tool_result") && toolResults != null) {
-            RowValue content = part.field("content");
+            RowValue content = part.field(List.of("content", "value"));
             Turn result = new Turn(Turn.TOOL, part.location());
             result.trackMetadata(type, Use.TYPE);
             result.readToolResultIds(part);

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.BiPredicate;
+import java.util.stream.Stream;
 import org.steelworks.text.chat.NormalizedKeys;
 import org.steelworks.text.chat.Reasoning;
 
@@ -37,6 +38,7 @@ public final class RowValue {
     private boolean explicitlyMapped;
     private Use use;
     private String expectedText;
+    private List<FieldUse> furtherUses = List.of();
 
     private RowValue(JsonNode node, RowValue parent, String key, int index) {
         this.node = node;
@@ -225,6 +227,13 @@ public final class RowValue {
         }
     }
 
+    /** Records another use of a part of this text. It is reported only if the text itself is used. */
+    void alsoUse(Use purpose, String detail) {
+        furtherUses = Stream.concat(furtherUses.stream(), Stream.of(new FieldUse(path(false), purpose, detail)))
+                .toList();
+        parts.forEach(part -> part.alsoUse(purpose, detail));
+    }
+
     /**
      * Marks a field as an input to the reward function. If the field is an object that is partly used already, only its
      * unused fields are marked.
@@ -275,6 +284,7 @@ public final class RowValue {
         if (use != null && (expectedText == null || isRendered.test(use, expectedText))) {
             FieldUse used = new FieldUse(path(false), use, "");
             fieldUses.putIfAbsent(used, used);
+            furtherUses.forEach(further -> fieldUses.putIfAbsent(further, further));
             collectInlineReasoning(isRendered, fieldUses);
         } else if (use == null && parsed != null && parsed != this && (parsed.isEmpty() || parsed.hasUse())) {
             parsed.collect(isRendered, fieldUses);

@@ -36,6 +36,9 @@ final class Turn {
     private String callId = "";
     private String toolName = "";
 
+    /** The text before calls or definitions were taken out of it, or null if none were. */
+    private String writtenContent;
+
     /** @param location the path of the message's text, for error messages */
     Turn(String role, String location) {
         this.role = role;
@@ -52,6 +55,47 @@ final class Turn {
 
     String content() {
         return content.toString();
+    }
+
+    /** The text as the row has it, including the calls that are written in it. */
+    String writtenContent() {
+        return writtenContent == null ? content() : writtenContent;
+    }
+
+    boolean hasCalls() {
+        return !calls.isEmpty();
+    }
+
+    /** Replaces the text by what remains of it, and adds the calls that were written in it. */
+    void replaceText(String rest, List<ToolCall> writtenCalls) {
+        writtenContent = writtenContent();
+        content.replace(0, content.length(), rest);
+        for (ToolCall call : writtenCalls) {
+            requireEncodable(call.text(), sources.get(0).value());
+            calls.add(call);
+        }
+    }
+
+    /** Reports another use of the fields that hold the text. */
+    void alsoUseText(Use use, String detail) {
+        sources.stream().filter(source -> source.use() == null).forEach(source -> source.value()
+                .alsoUse(use, detail));
+    }
+
+    /**
+     * Returns a message with a part of this one's text.
+     *
+     * @param isFirst whether it takes over the fields and IDs
+     */
+    Turn part(String partRole, String text, boolean isFirst) {
+        Turn part = new Turn(partRole, location);
+        part.content.append(text);
+        if (isFirst) {
+            part.sources.addAll(sources);
+            part.callId = callId;
+            part.toolName = toolName;
+        }
+        return part;
     }
 
     boolean isEmpty() {
@@ -137,6 +181,9 @@ final class Turn {
                 !next.calls.isEmpty() && (calls.isEmpty() || next.content().isBlank());
         if (!addsCalls && !isEmpty()) {
             return false;
+        }
+        if (writtenContent != null || next.writtenContent != null) {
+            writtenContent = (writtenContent() + "\n" + next.writtenContent()).strip();
         }
         if (!next.content().isBlank()) {
             content.append(content.isEmpty() ? "" : "\n").append(next.content);

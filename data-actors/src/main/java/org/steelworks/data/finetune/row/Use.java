@@ -10,6 +10,9 @@ public enum Use {
     REJECTED("rejected answer"),
     TOOLS("tool definitions"),
     CALL("tool call"),
+    /** Text that is written like a call, but cannot be read as one. */
+    UNREAD_CALL("text that resembles a tool call"),
+    TOOL_PROMPT("tool definitions in the chat template's own words"),
     CALL_ID("call id"),
     RESULT("tool result"),
     TOOL_NAME("tool name"),

@@ -14,6 +14,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.steelworks.data.read.Container;
 import org.steelworks.data.read.OpenRecords;
+import org.steelworks.data.read.RawFile;
 import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.data.read.record.DeclaredColumns;
 import org.steelworks.data.read.record.JsonRow;
@@ -36,6 +37,11 @@ public final class RowFile {
     private static final String LFS_POINTER = "version https://git-lfs";
     /** Matches the start of JSON after a byte order mark and whitespace, in any encoding. */
     private static final Pattern JSON_START = Pattern.compile("[^!-~]*+([{\\[]|$)");
+
+    private static final Pattern JSON_FILE = Pattern.compile("(?i)\\.json" + RawFile.OPTIONAL_COMPRESSION + "\\z");
+
+    /** How many lines are searched for a valid row if the first is malformed. */
+    private static final int PROBED_LINES = 16;
 
     /** Receives each row. */
     public interface RowConsumer {
@@ -91,17 +97,54 @@ public final class RowFile {
     }
 
     /**
-     * Returns a reader that treats the file as JSON Lines with one array per line, if the file starts with an array
-     * whose first element matches {@code test}. Otherwise returns this reader.
+     * Returns a reader for a file whose rows may be arrays, and may span lines.
+     *
+     * @param isPartOfRow tests the first element of an array that starts the file. If it passes, that array is one row.
      */
-    public RowFile asLinesIf(Predicate<JsonNode> test) throws IOException {
-        List<JsonNode> first = new ArrayList<>();
-        if (container == Container.ARRAY) {
-            forFirst(1, row -> first.add(JsonRow.of(row, ReadingRules.CORRECTED).object()));
+    public RowFile withArrayRows(Predicate<JsonNode> isPartOfRow) throws IOException {
+        if (container != Container.ARRAY && container != Container.LINES) {
+            return this;
         }
-        return first.stream().anyMatch(element -> element != null && test.test(element))
-                ? new RowFile(path, layout, Container.LINES, encoding)
-                : this;
+        RowFile lines = new RowFile(path, layout, Container.LINES, encoding);
+        RowFile values = new RowFile(path, layout, Container.VALUES, encoding);
+        if (container == Container.LINES) {
+            boolean isJson = JSON_FILE.matcher(path.getFileName().toString()).find();
+            return isJson && firstValues(1).isEmpty() && !values.firstValues(1).isEmpty() ? values : this;
+        }
+        if (firstValues(1).stream().noneMatch(isPartOfRow)) {
+            return this;
+        }
+        if (!lines.firstValues(1).isEmpty()) {
+            return lines;
+        }
+        // Either the first array spans lines, or the first of many lines is malformed.
+        boolean hasRowsInLines = values.firstValues(1).isEmpty()
+                && lines.firstValues(PROBED_LINES).stream().anyMatch(row -> isPartOfRow.test(row.path(0)));
+        return hasRowsInLines ? lines : values;
+    }
+
+    /** Returns the objects and arrays among the first records. Damage is left for the actual read to report. */
+    private List<JsonNode> firstValues(int records) throws IOException {
+        List<JsonNode> values = new ArrayList<>();
+        try (RecordSource first = open()) {
+            for (int i = 0; i < records; i++) {
+                RawLine line = first.next();
+                if (line == null) {
+                    break;
+                }
+                Optional.ofNullable(JsonRow.of(line, ReadingRules.CORRECTED, JsonNode::isArray)
+                                .object())
+                        .ifPresent(values::add);
+            }
+        }
+        return values;
+    }
+
+    private RecordSource open() throws IOException {
+        ReadOptions readOptions =
+                ReadOptions.whole(MAX_ROW_BYTES, ReadingRules.CORRECTED).withEncoding(encoding);
+        return OpenRecords.open(path, path.getFileName().toString(), container, List.of(), layout, readOptions)
+                .records();
     }
 
     /** Makes this reader give class names instead of numbers in the columns that pass a test. */
@@ -132,11 +175,7 @@ public final class RowFile {
     /** Reads at most {@code limit} rows, and returns the number read. */
     public long forFirst(long limit, RowConsumer consumer) throws IOException {
         long count = 0;
-        ReadOptions readOptions =
-                ReadOptions.whole(MAX_ROW_BYTES, ReadingRules.CORRECTED).withEncoding(encoding);
-        OpenRecords open =
-                OpenRecords.open(path, path.getFileName().toString(), container, List.of(), layout, readOptions);
-        try (RecordSource records = open.records()) {
+        try (RecordSource records = open()) {
             source = records;
             DeclaredColumns declared = records.declaredColumns().withClassesOf(classColumns);
             for (RawLine line = records.next(); line != null && count < limit; line = records.next()) {

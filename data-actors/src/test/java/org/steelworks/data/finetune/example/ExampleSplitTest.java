@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.RunKind;
 
@@ -57,6 +58,33 @@ class ExampleSplitTest {
         assertThat(layout.content()).isEqualTo(content);
         assertThat(layout.fields().get(FieldRole.PROMPT)).isEqualTo(prompt == null ? null : prompt.replace('~', '\n'));
         assertThat(layout.fields().get(FieldRole.ANSWER)).isEqualTo(answer == null ? null : answer.replace('~', '\n'));
+    }
+
+    /** An earlier release stored its answers to such rows by their position among the questions. */
+    @Test
+    void shouldAskRowsWithToolsInTheSystemMessageOnlyInEarlierSplits() throws IOException {
+        String call = "<tool_call>{'name': 'paint', 'arguments': {'colour': '%'}}</tool_call>";
+        String row = "[{'role': 'system', 'content': '<tools>[{´name´: ´paint´}]</tools>'},"
+                + " {'role': 'user', 'content': 'Box #'}, {'role': 'assistant', 'content': '"
+                + call.replace('\'', '´') + "'}]";
+        DataLayout layout = layout("rows.jsonl", null, row.replace('\'', '"').replace("´", "\\\""));
+        ExamplesSpec earlier =
+                layout.spec().withSources(List.of(), layout.spec().train());
+
+        assertThat(ExampleSplit.questions(earlier, RunKind.SFT))
+                .hasSize(30)
+                .first()
+                .returns(call.replace('\'', '"').replace("%", "red"), ExampleSplit.Question::answer);
+
+        ExampleSplit split = ExampleSplit.write(layout, List.of(), RunKind.SFT, AnswerKeyRule.NONE, folder);
+        ExamplesSpec heldOut = DataLayout.of(List.of(folder.resolve(ExampleSplit.HELD_OUT)), Map.of(), false)
+                .spec();
+
+        RowsRequestBuilder requests = new RowsRequestBuilder();
+        requests.maxLength = 1024;
+        assertThat(requests.samples(folder.resolve(ExampleSplit.HELD_OUT))).hasSize(split.heldOut());
+        assertThat(ExampleSplit.questions(heldOut.withSources(List.of(), heldOut.train()), RunKind.SFT))
+                .isEmpty();
     }
 
     @Test
