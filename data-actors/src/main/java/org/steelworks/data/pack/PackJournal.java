@@ -2,9 +2,12 @@ package org.steelworks.data.pack;
 
 import static org.steelworks.core.json.Mappers.JSON;
 
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
@@ -79,6 +82,20 @@ final class PackJournal implements Closeable {
         } catch (IOException e) {
             file.close();
             throw e;
+        }
+    }
+
+    /** Whether a folder has the journal of a job with these options. */
+    static boolean beganWith(ShardFolder out, String options) throws IOException {
+        if (!Files.isRegularFile(out.journal())) {
+            return false;
+        }
+        try (InputStream in = Files.newInputStream(out.journal());
+                JsonParser first = JSON.createParser(in)) {
+            return first.nextToken() == JsonToken.START_OBJECT
+                    && options.equals(JSON.readValue(first, Entry.class).options());
+        } catch (JsonProcessingException damaged) {
+            return false;
         }
     }
 

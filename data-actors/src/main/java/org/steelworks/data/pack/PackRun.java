@@ -121,11 +121,27 @@ public final class PackRun {
         return new InputDigests(PackPlan.of(inputs.files(), spec.rules())).all();
     }
 
-    private PackReport pack(Path tokenizerFolder, Consumer<PackProgress> listener) throws IOException {
-        String optionsDigest = Sha256.of(List.of(RULES_VERSION, spec.rules(), format, tokenizer.digest(), eosTokenId())
+    private String optionsDigest(String tokenizerDigest) throws IOException {
+        return Sha256.of(List.of(RULES_VERSION, spec.rules(), format, tokenizerDigest, eosTokenId())
                 + String.join(" ", spec.inputArguments()));
-        InputDigests stamps = new InputDigests(plan);
+    }
+
+    private PackReport pack(Path tokenizerFolder, Consumer<PackProgress> listener) throws IOException {
         ShardFolder folder = ShardFolder.open(spec.out(), tokenizerFolder);
+        if (tokenizer.earlierDigest().equals(tokenizer.digest())
+                || !PackJournal.beganWith(folder, optionsDigest(tokenizer.earlierDigest()))) {
+            return pack(folder, listener);
+        }
+        notices.accept(spec.out() + ": an earlier release began these shards, so they are finished without the tokens"
+                + " that only tokenizer_config.json lists. To use those tokens, pack into another folder");
+        try (Tokenizer earlier = Tokenizer.openWithoutListedTokens(tokenizerFolder)) {
+            return new PackRun(spec, earlier, inputs, notices).pack(folder, listener);
+        }
+    }
+
+    private PackReport pack(ShardFolder folder, Consumer<PackProgress> listener) throws IOException {
+        String optionsDigest = optionsDigest(tokenizer.digest());
+        InputDigests stamps = new InputDigests(plan);
         try (PackJournal journal = new PackJournal(folder, optionsDigest, plan, stamps)) {
             try {
                 recover(folder, journal);

@@ -34,6 +34,7 @@ import org.steelworks.data.read.input.CorpusOptions;
 import org.steelworks.data.shard.FileDigest;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.format.TokenType;
+import org.steelworks.text.tokens.TestTokenizerDefinitions;
 import org.steelworks.text.tokens.TinyTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
@@ -122,6 +123,22 @@ class PackResumeTest {
         part = DocumentPart.parse("70-100");
 
         assertResumes("starts again, because the options, the tokenizer or the release have changed");
+    }
+
+    /** Earlier releases ignored the tokens that only the configuration lists, as if it had none. */
+    @Test
+    void shouldFinishWithoutListedTokensIfAnEarlierReleaseBegan() throws IOException {
+        TestTokenizerDefinitions.write(TestTokenizerDefinitions.tiny(), tokenizer);
+        write("a", "jsonl");
+        ShardIndex whole = PackRun.run(spec("whole"), p -> {}).index();
+        long shards = interruptAfter(1);
+        Path config = tokenizer.resolve("tokenizer_config.json");
+        Files.writeString(
+                config, Files.readString(config).replace("\"259\":", "\"262\": {\"content\": \"o \"}, \"259\":"));
+
+        assertThat(PackRun.run(spec("out"), p -> {}, notices::add).index()).isEqualTo(whole);
+        assertThat(notices).last().asString().endsWith("after " + shards + " finished shards");
+        assertThat(PackRun.run(spec("new"), p -> {}).index().vocabularySize()).isEqualTo(263);
     }
 
     @Test

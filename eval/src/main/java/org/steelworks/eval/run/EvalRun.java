@@ -263,7 +263,8 @@ public final class EvalRun {
                 "\n",
                 model.digest().hex(),
                 ModelConfigReader.write(model.spec()).toString(),
-                model.hasTokenizer() ? model.tokenizer().digest() : "",
+                // The journals of earlier releases have this digest in their names.
+                model.hasTokenizer() ? model.tokenizer().earlierDigest() : "",
                 spec.device().identity(model.spec()));
         if (model.hasTokenizer() && model.tokenizer().promptPrefix().length > 0) {
             // the tokenizer's digest does not cover these tokens

@@ -22,11 +22,20 @@ final class DefinitionReader {
     }
 
     /**
-     * The definition of a folder, read from {@code tokenizer.json} or built from vocabulary and merges.
+     * The definition of a folder, with its {@link ListedTokens}.
      *
      * @throws InvalidTokenizer when files are missing or wrong
      */
     static TokenizerDefinition read(TokenizerFolder folder) throws IOException {
+        return ListedTokens.merge(folder, stated(folder));
+    }
+
+    /**
+     * The definition as {@code tokenizer.json} states it, or as it is built from vocabulary and merges.
+     *
+     * @throws InvalidTokenizer when files are missing or wrong
+     */
+    static TokenizerDefinition stated(TokenizerFolder folder) throws IOException {
         TokenizerDefinition definition = folder.has(TokenizerFolder.TOKENIZER_JSON)
                 ? folder.parse(TokenizerFolder.TOKENIZER_JSON, new DefinitionReader(folder)::definition)
                 : BpeDefinition.build(folder);

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -33,21 +34,25 @@ public final class Tokenizer implements AutoCloseable {
 
     private final TokenizerFolder folder;
     private final TokenizerIdentity identity;
+    /** The identity without the {@link ListedTokens}, if they change it. Earlier releases stored its digest. */
+    private final Optional<TokenizerIdentity> earlier;
+
     private final TokenEngine engine;
     private final String engineReason;
     private final int[] promptPrefix;
 
-    private Tokenizer(
-            TokenizerFolder folder,
-            TokenizerIdentity identity,
-            TokenEngine engine,
-            String engineReason,
-            int[] promptPrefix) {
-        this.promptPrefix = promptPrefix;
+    /** @param stated the definition without the listed tokens */
+    private Tokenizer(TokenizerFolder folder, TokenizerDefinition stated, TokenizerDefinition definition)
+            throws IOException {
+        boolean hasListedTokens = !definition.equals(stated);
+        EngineRule.Decision decision =
+                EngineRule.decide(definition.frame(), definition.vocabulary(), definition.merges());
         this.folder = folder;
-        this.identity = identity;
-        this.engine = engine;
-        this.engineReason = engineReason;
+        this.identity = TokenizerIdentity.of(folder, definition, stated);
+        this.earlier = hasListedTokens ? earlierIdentity(folder, stated) : Optional.empty();
+        this.promptPrefix = PromptPrefix.of(folder, definition);
+        this.engineReason = decision.reason();
+        this.engine = engine(folder, definition, decision, hasListedTokens);
     }
 
     /**
@@ -58,16 +63,37 @@ public final class Tokenizer implements AutoCloseable {
      */
     public static Tokenizer open(Path path) throws IOException {
         TokenizerFolder folder = new TokenizerFolder(path);
-        TokenizerDefinition definition = DefinitionReader.read(folder);
-        TokenizerIdentity identity = TokenizerIdentity.of(folder, definition);
-        EngineRule.Decision decision =
-                EngineRule.decide(definition.frame(), definition.vocabulary(), definition.merges());
-        int[] promptPrefix = PromptPrefix.of(folder, definition);
-        return new Tokenizer(folder, identity, engine(folder, definition, decision), decision.reason(), promptPrefix);
+        TokenizerDefinition stated = DefinitionReader.stated(folder);
+        return new Tokenizer(folder, stated, ListedTokens.merge(folder, stated));
+    }
+
+    /**
+     * Reads a tokenizer as earlier releases did, to continue their work. It lacks the tokens that only
+     * {@code tokenizer_config.json} lists, and has the {@link #earlierDigest}. A tokenizer that those releases
+     * refused is read as {@link #open} does.
+     */
+    public static Tokenizer openWithoutListedTokens(Path path) throws IOException {
+        TokenizerFolder folder = new TokenizerFolder(path);
+        TokenizerDefinition stated = DefinitionReader.stated(folder);
+        return earlierIdentity(folder, stated).isPresent() ? new Tokenizer(folder, stated, stated) : open(path);
+    }
+
+    private static Optional<TokenizerIdentity> earlierIdentity(TokenizerFolder folder, TokenizerDefinition stated)
+            throws IOException {
+        try {
+            return Optional.of(TokenizerIdentity.of(folder, stated, stated));
+        } catch (InvalidTokenizer e) {
+            // Its end or padding token is a listed one, so earlier releases refused it.
+            return Optional.empty();
+        }
     }
 
     private static TokenEngine engine(
-            TokenizerFolder folder, TokenizerDefinition definition, EngineRule.Decision decision) throws IOException {
+            TokenizerFolder folder,
+            TokenizerDefinition definition,
+            EngineRule.Decision decision,
+            boolean hasListedTokens)
+            throws IOException {
         if (decision instanceof EngineRule.ByteLevel byteLevel) {
             try {
                 ByteLevelBpe encoder = new ByteLevelBpe(
@@ -78,13 +104,20 @@ public final class Tokenizer implements AutoCloseable {
                         "tokenizer " + folder + ": " + e.getMessage() + "; copy the files again from their source", e);
             }
         }
-        HuggingFaceEngine.Definition normal = () -> json(folder, definition);
+        HuggingFaceEngine.Definition normal =
+                () -> hasListedTokens ? mergedJson(folder, definition) : json(folder, definition);
         HuggingFaceEngine.Definition literal = () -> {
             ObjectNode changed = (ObjectNode) TokenizerFolder.JSON.readTree(normal.json());
             AddedTokensAsText.apply(changed, definition.vocabulary());
             return changed.toString();
         };
         return HuggingFaceEngine.load(normal, literal, folder.toString());
+    }
+
+    private static String mergedJson(TokenizerFolder folder, TokenizerDefinition definition) throws IOException {
+        StringWriter json = new StringWriter();
+        folder.copyDefinition(definition.frame().path(ListedTokens.ADDED_TOKENS), json);
+        return json.toString();
     }
 
     private static String json(TokenizerFolder folder, TokenizerDefinition definition) throws IOException {
@@ -107,7 +140,7 @@ public final class Tokenizer implements AutoCloseable {
 
     /**
      * Encodes a plain prompt with the {@link #promptPrefix} prefix. A text that already starts with the BOS token gets
-     * no second one. Chat templates write their own BOS token and shards have none, so both use {@link #encode}.
+     * no second one. Chat templates write their own BOS token, so they use {@link #encode}.
      *
      * @throws IllegalArgumentException as in {@link #encode}
      */
@@ -254,7 +287,10 @@ public final class Tokenizer implements AutoCloseable {
         return identity.largestId();
     }
 
-    /** The largest ID except for trailing image tokens. An embedding table needs this many rows plus one. */
+    /**
+     * The largest ID except for trailing image tokens, and for tokens that only {@code tokenizer_config.json} lists. An
+     * embedding table needs this many rows plus one.
+     */
     public int largestTextId() {
         return identity.largestTextId();
     }
@@ -267,12 +303,19 @@ public final class Tokenizer implements AutoCloseable {
         return identity.digest();
     }
 
+    /** The digest that earlier releases computed. It differs only if {@code tokenizer_config.json} changes the tokens. */
+    public String earlierDigest() {
+        return earlier.orElse(identity).digest();
+    }
+
     /**
      * Whether a stored digest belongs to this tokenizer. It also accepts digests of the same tokenizer as saved by
-     * other library versions, which may differ from {@link #digest}.
+     * other library versions, or as read by earlier releases, which may differ from {@link #digest}.
      */
     public boolean hasDigest(String stored) {
-        return identity.matchesDigest(stored);
+        return digest().equals(stored)
+                || earlier.filter(other -> other.matchesDigest(stored)).isPresent()
+                || identity.matchesDigest(stored);
     }
 
     /** Index of the first UTF-16 unit that is half of a surrogate pair, or -1. */

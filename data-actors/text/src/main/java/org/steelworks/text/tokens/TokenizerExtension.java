@@ -1,10 +1,11 @@
 package org.steelworks.text.tokens;
 
+import static org.steelworks.text.tokens.ListedTokens.ADDED_TOKENS;
+import static org.steelworks.text.tokens.ListedTokens.DECODER;
+import static org.steelworks.text.tokens.ListedTokens.LEGACY_FILE;
 import static org.steelworks.text.tokens.TokenizerFolder.JSON;
 import static org.steelworks.text.tokens.TokenizerFolder.TOKENIZER_JSON;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -13,9 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import org.steelworks.text.bpe.Vocabulary;
 
 /**
@@ -23,11 +22,8 @@ import org.steelworks.text.bpe.Vocabulary;
  * is normalized, as llama.cpp does. Blocks on disk I/O. Not thread-safe.
  */
 public final class TokenizerExtension {
-    public static final String CONFIG = "tokenizer_config.json";
+    public static final String CONFIG = ListedTokens.CONFIG;
 
-    private static final String ADDED_TOKENS = "added_tokens";
-    private static final String DECODER = "added_tokens_decoder";
-    private static final String LEGACY_ADDED_TOKENS = "added_tokens.json";
     private static final List<String> UNCHANGED_FILES =
             List.of("vocab.json", "merges.txt", "special_tokens_map.json", "chat_template.jinja", "chat_template.json");
 
@@ -47,19 +43,6 @@ public final class TokenizerExtension {
         this.config = folder.config();
         this.nextId = vocabulary.largestId() + 1;
         definition.frame().path(ADDED_TOKENS).forEach(this::append);
-        // transformers also loads tokens that only tokenizer_config.json lists, so their ids are taken.
-        Map<Integer, JsonNode> listed = new TreeMap<>();
-        for (Map.Entry<String, JsonNode> token : config.path(DECODER).properties()) {
-            if (!token.getKey().matches("[0-9]{1,9}")) {
-                throw folder.invalid(CONFIG, DECODER + " has a key that is not a token's id; correct or remove it");
-            }
-            listed.put(Integer.valueOf(token.getKey()), token.getValue());
-        }
-        listed.forEach((id, token) -> {
-            if (id >= nextId && !has(token.path("content").asText())) {
-                append(BpeDefinition.addedTokenJson(id, token));
-            }
-        });
     }
 
     private void append(JsonNode token) {
@@ -96,43 +79,23 @@ public final class TokenizerExtension {
             }
         }
         if (folder.has(TOKENIZER_JSON)) {
-            writeDefinition(target.resolve(TOKENIZER_JSON));
+            folder.copyDefinition(added, Files.newBufferedWriter(target.resolve(TOKENIZER_JSON)));
         }
         if (config.path(DECODER).isObject() || !folder.has(TOKENIZER_JSON)) {
-            ObjectNode decoder = config.withObjectProperty(DECODER);
-            added.forEach(token -> decoder.putIfAbsent(
+            // The list may state other ids than its tokens get.
+            ObjectNode decoder = config.putObject(DECODER);
+            added.forEach(token -> decoder.set(
                     token.path("id").asText(), token.<ObjectNode>deepCopy().without("id")));
         }
         Files.writeString(target.resolve(CONFIG), config.toPrettyString());
-        if (folder.has(LEGACY_ADDED_TOKENS)) {
-            ObjectNode ids = folder.readObject(LEGACY_ADDED_TOKENS);
+        if (folder.has(LEGACY_FILE)) {
+            ObjectNode ids = folder.readObject(LEGACY_FILE);
             for (JsonNode token : added) {
                 if (vocabulary.id(token.path("content").asText()) < 0) {
                     ids.set(token.path("content").asText(), token.path("id"));
                 }
             }
-            Files.writeString(target.resolve(LEGACY_ADDED_TOKENS), ids.toPrettyString() + "\n");
-        }
-    }
-
-    /** Streams the vocabulary and the merges, which keep their form. */
-    private void writeDefinition(Path file) throws IOException {
-        try (JsonGenerator out = JSON.createGenerator(Files.newBufferedWriter(file))) {
-            out.writeStartObject();
-            out.writeFieldName(ADDED_TOKENS);
-            JSON.writeTree(out, added);
-            folder.parse(TOKENIZER_JSON, in -> {
-                while (in.nextToken() == JsonToken.FIELD_NAME) {
-                    if (in.currentName().equals(ADDED_TOKENS)) {
-                        in.nextToken();
-                        in.skipChildren();
-                    } else {
-                        out.copyCurrentStructure(in);
-                    }
-                }
-                return file;
-            });
-            out.writeEndObject();
+            Files.writeString(target.resolve(LEGACY_FILE), ids.toPrettyString() + "\n");
         }
     }
 }

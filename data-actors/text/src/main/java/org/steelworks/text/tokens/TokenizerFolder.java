@@ -1,6 +1,7 @@
 package org.steelworks.text.tokens;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -14,6 +15,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.Reader;
+import java.io.Writer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -92,6 +94,27 @@ public final class TokenizerFolder {
                     folder.resolve(name) + ", line " + line + ": not valid JSON (" + e.getOriginalMessage()
                             + "); copy the file again from its source",
                     e);
+        }
+    }
+
+    /** Copies {@code tokenizer.json} with other added tokens. The vocabulary and the merges keep their form. */
+    void copyDefinition(JsonNode addedTokens, Writer target) throws IOException {
+        try (JsonGenerator out = JSON.createGenerator(target)) {
+            out.writeStartObject();
+            out.writeFieldName(ListedTokens.ADDED_TOKENS);
+            JSON.writeTree(out, addedTokens);
+            parse(TOKENIZER_JSON, in -> {
+                while (in.nextToken() == JsonToken.FIELD_NAME) {
+                    if (in.currentName().equals(ListedTokens.ADDED_TOKENS)) {
+                        in.nextToken();
+                        in.skipChildren();
+                    } else {
+                        out.copyCurrentStructure(in);
+                    }
+                }
+                return target;
+            });
+            out.writeEndObject();
         }
     }
 

@@ -43,8 +43,13 @@ final class TokenizerIdentity {
         this.largestTextId = largestTextId;
     }
 
-    /** Resolves the special tokens that the folder's configuration files name. */
-    static TokenizerIdentity of(TokenizerFolder folder, TokenizerDefinition definition) throws IOException {
+    /**
+     * Resolves the special tokens that the folder's configuration files name.
+     *
+     * @param stated the definition without the {@link ListedTokens}, for which a model may have no embedding
+     */
+    static TokenizerIdentity of(TokenizerFolder folder, TokenizerDefinition definition, TokenizerDefinition stated)
+            throws IOException {
         Vocabulary vocabulary = definition.vocabulary();
         Map<String, Integer> addedTokenIds = new HashMap<>();
         Map<String, Integer> specialTokenIds = new HashMap<>();
@@ -69,7 +74,10 @@ final class TokenizerIdentity {
         OptionalInt eos = configuredToken(folder, "eos_token", vocabulary, addedTokenIds);
         Set<String> nonSpecialAddedTokens = new HashSet<>(addedTokenIds.keySet());
         nonSpecialAddedTokens.removeAll(specialTokenIds.keySet());
-        int largestText = largest;
+        int largestText = Math.max(vocabulary.largestId(), Math.max(pad.orElse(-1), eos.orElse(-1)));
+        for (JsonNode token : stated.frame().path("added_tokens")) {
+            largestText = Math.max(largestText, token.path("id").asInt());
+        }
         while (imageIds.contains(largestText)) {
             largestText--;
         }

@@ -106,15 +106,17 @@ record SampleSettings(
         settings.put(PROMPT_BYTES, Files.size(prompts));
         ObjectNode known = settings.putObject(DIGESTS);
         digests.model(location(model.path()), model.base()).ifPresent(digest -> known.put(MODEL, digest));
-        Optional.ofNullable(model.tokenizer())
-                .map(SampleSettings::location)
-                .or(() -> ContentDigests.tokenizerOf(location(model.path())))
-                .or(() -> Optional.ofNullable(model.base()).map(SampleSettings::location))
-                .flatMap(digests::chatTokenizer)
-                .ifPresent(digest -> known.put(TOKENIZER, digest));
+        tokenizer().flatMap(digests::chatTokenizer).ifPresent(digest -> known.put(TOKENIZER, digest));
         digests.dataFiles(location(prompts)).ifPresent(digest -> known.put(PROMPTS, digest));
         digests.program(withAbsolutePaths(rewardCommand)).digest().ifPresent(digest -> known.put(REWARD, digest));
         return settings;
+    }
+
+    private Optional<String> tokenizer() {
+        return Optional.ofNullable(model.tokenizer())
+                .map(SampleSettings::location)
+                .or(() -> ContentDigests.tokenizerOf(location(model.path())))
+                .or(() -> Optional.ofNullable(model.base()).map(SampleSettings::location));
     }
 
     /** The settings that are compared as they are. */
@@ -130,8 +132,13 @@ record SampleSettings(
             findings.add(ContentDigests.compare(
                     "--base", version(saved, BASE), current.path(BASE).asText(), digests::weights));
         }
-        findings.add(InputRule.compare(
-                "the tokenizer or chat template", version(saved, TOKENIZER), version(current, TOKENIZER), true));
+        Version savedTokenizer = version(saved, TOKENIZER);
+        Finding tokenizer =
+                InputRule.compare("the tokenizer or chat template", savedTokenizer, version(current, TOKENIZER), true);
+        if (tokenizer.verdict() != Verdict.SAME
+                && !savedTokenizer.digest().equals(tokenizer().flatMap(digests::earlierChatTokenizer))) {
+            findings.add(tokenizer);
+        }
         Version savedPrompts = version(saved, PROMPTS);
         if (!hasOnlyGrown(savedPrompts, saved.path(PROMPT_BYTES).asLong(Long.MAX_VALUE))) {
             findings.add(ContentDigests.compare("--prompts", savedPrompts, location(prompts), digests::dataFiles));

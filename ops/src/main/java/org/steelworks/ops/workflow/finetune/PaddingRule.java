@@ -31,7 +31,7 @@ final class PaddingRule {
                 ? unusedByte
                 : special.byText().values().stream()
                         .mapToInt(Integer::intValue)
-                        .filter(id -> id != special.eos().orElse(NO_TOKEN))
+                        .filter(id -> id != special.eos().orElse(NO_TOKEN) && id <= tokenizer.largestTextId())
                         .max();
     }
 

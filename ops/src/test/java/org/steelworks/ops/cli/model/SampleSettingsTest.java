@@ -11,10 +11,13 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.io.Disk;
 import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.OwnCorpus;
 import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.testkit.TinyModel;
+import org.steelworks.text.tokens.TestTokenizerDefinitions;
 
 /** Tests which inputs may resume the output folder of {@code steel sample}. */
 class SampleSettingsTest {
@@ -78,6 +81,21 @@ class SampleSettingsTest {
         bytes[bytes.length - 4] ^= 1;
         Files.write(weights, bytes);
         assertRefused("the model " + project.resolve("model") + " has changed");
+    }
+
+    /** Earlier releases ignored the tokens that only the configuration lists, so they stored the digest without them. */
+    @Test
+    void shouldResumeWithTheDigestOfAnEarlierRelease() throws IOException {
+        Disk.delete(project.resolve("out"));
+        Path model = TestTokenizerDefinitions.write(TestTokenizerDefinitions.tiny(), project.resolve("model"));
+        Path config = model.resolve("tokenizer_config.json");
+        OwnCorpus.edit(config, json -> json.putObject("added_tokens_decoder"));
+        assertThat(sample().exitCode()).isZero();
+
+        OwnCorpus.edit(
+                config, json -> json.withObject("/added_tokens_decoder/262").put("content", "<audio>"));
+
+        assertThat(sample().exitCode()).isZero();
     }
 
     @Test

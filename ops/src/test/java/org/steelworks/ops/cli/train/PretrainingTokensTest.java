@@ -23,6 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.io.Disk;
+import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.OwnCorpus;
 import org.steelworks.ops.cli.Steel;
@@ -251,6 +252,20 @@ class PretrainingTokensTest {
         addSpecialToken(SIZE + 1, "<refund>");
         corpus.pack("refund", tokenizer, 5);
         assertThat(refusal("data.train=[{path: refund}]", "data.validation=[]")).contains("raise vocab_size");
+    }
+
+    /** Earlier releases ignored such a token, so their shards have the digest and size of the tokenizer without it. */
+    @Test
+    void aListedTokenKeepsEarlierShardsValid() throws IOException {
+        edit(tokenizer.resolve("tokenizer_config.json"), json -> json.withObjectProperty("added_tokens_decoder")
+                .putObject(Integer.toString(SIZE))
+                .put("content", "<audio>"));
+
+        assertThat(ShardIndex.read(corpus.pack("listed", tokenizer, 5)).vocabularySize())
+                .isEqualTo(SIZE + 1);
+        assertThat(warnings("data.train=[{path: shards}, {path: listed}]")).isEmpty();
+        assertThat(warnings("data.train=[{path: shards}, {path: listed}]", "model.tokenizer=" + tokenizer))
+                .isEmpty();
     }
 
     private void addSpecialToken(int id, String text) throws IOException {

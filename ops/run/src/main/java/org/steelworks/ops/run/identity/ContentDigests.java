@@ -144,15 +144,20 @@ public final class ContentDigests {
 
     /** The digest of a tokenizer, without its chat template. */
     public Optional<String> tokenizer(String location) {
+        return tokenizer(location, "tokenizer-with-listed", Tokenizer::digest);
+    }
+
+    /** @param name the digest's name in the cache, which earlier releases share */
+    private Optional<String> tokenizer(String location, String name, Function<Tokenizer, String> digest) {
         return read(location, folder -> {
             List<Path> files = Disk.list(
                     folder, file -> file.toString().matches("(?s).*\\.(json|txt)") && Files.isRegularFile(file));
             if (files.isEmpty()) {
                 throw new IOException("it has no tokenizer");
             }
-            return cache.derived("tokenizer", files, () -> {
+            return cache.derived(name, files, () -> {
                 try (Tokenizer tokenizer = Tokenizer.open(folder)) {
-                    return Sha256.of(tokenizer.digest());
+                    return Sha256.of(digest.apply(tokenizer));
                 }
             });
         });
@@ -160,11 +165,20 @@ public final class ContentDigests {
 
     /** The digest of a tokenizer with its chat template, as far as a run's copy of the tokenizer has it. */
     public Optional<String> chatTokenizer(String location) {
+        return withTemplate(location, tokenizer(location));
+    }
+
+    /** The {@link #chatTokenizer} digest that earlier releases stored. */
+    public Optional<String> earlierChatTokenizer(String location) {
+        return withTemplate(location, tokenizer(location, "tokenizer", Tokenizer::earlierDigest));
+    }
+
+    private static Optional<String> withTemplate(String location, Optional<String> digest) {
         Optional<String> template = read(location, folder -> ChatTemplateText.in(folder)
                 .filter(found -> !found.where().contains("/chat_template.json,"))
                 .map(ChatTemplateText::text)
                 .orElse(""));
-        return tokenizer(location).flatMap(tokenizer -> template.map(text -> Sha256.of(tokenizer + text)));
+        return digest.flatMap(tokenizer -> template.map(text -> Sha256.of(tokenizer + text)));
     }
 
     /** The digest of the files that an entry of {@code data.train} selects, with its validation split. */

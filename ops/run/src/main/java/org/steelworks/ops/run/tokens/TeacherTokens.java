@@ -62,7 +62,10 @@ public final class TeacherTokens {
                         new TeacherTokenRule.Student(
                                 student,
                                 digest,
-                                student.map(known -> known.largestId() + 1).orElse(ids)))
+                                student.map(known -> Math.min(
+                                                known.largestId() + 1,
+                                                run.model().spec().vocabSize()))
+                                        .orElse(ids)))
                 .map(problem -> new Warning(
                         FixedRecipeKeys.TEACHER, problem, "Make sure that both models know the tokens of the data"))
                 .stream()

@@ -29,8 +29,10 @@ final class TokenAgreementRule {
         Optional<KnownTokenizer> named = sources.named();
         for (PackedWith set : sources.shards()) {
             PackedWith first = sources.shards().get(0);
+            // The size under an earlier digest lacks the tokens that only tokenizer_config.json lists.
+            boolean sameDigest = set.tokenizerDigest().equals(first.tokenizerDigest());
             if (set.blockLength() != first.blockLength()
-                    || set.vocabularySize() != first.vocabularySize()
+                    || (sameDigest && set.vocabularySize() != first.vocabularySize())
                     || (named.isEmpty() && !sameTokenizer(first, set, sources.copies()))) {
                 throw new InvalidShard("the shards in " + set.folder() + " were packed with " + describe(set)
                         + ", those in " + first.folder() + " with " + describe(first)
