@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -30,6 +31,13 @@ final class ConventionReader {
         // All steps of a run have the same conventions.
         try (ModelFolder folder = ModelFolder.openMetadata(StepName.folderOf(model))) {
             return of(folder, tokenizer);
+        } catch (NoSuchFileException e) {
+            Path run = StepName.folderOf(model);
+            if (StepName.of(model).isEmpty() || !Files.isRegularFile(run.resolve(TrainedChatFormat.RECIPE))) {
+                throw e;
+            }
+            // A step can be replayed without a checkpoint in the run's folder.
+            return ofRun(run, Optional.ofNullable(tokenizer).or(() -> tokenizerOf(run)), Optional.empty(), true);
         }
     }
 
@@ -40,7 +48,9 @@ final class ConventionReader {
         }
         Optional<Path> run = model.tokenizer().or(() -> tokenizer).map(folder -> folder.toAbsolutePath()
                 .getParent());
-        return run.isEmpty() ? untrained(model.spec(), override) : ofRun(run.get(), tokenizer, model.spec(), true);
+        return run.isEmpty()
+                ? untrained(model.spec(), override)
+                : ofRun(run.get(), tokenizer, Optional.of(model.spec()), true);
     }
 
     static ModelConventions ofFiles(Path folder, Path override) throws IOException {
@@ -52,8 +62,11 @@ final class ConventionReader {
     }
 
     static ModelConventions insideRun(Path run, ModelSpec spec) throws IOException {
-        return ofRun(
-                run, Optional.of(run.resolve(ModelFolder.TOKENIZER)).filter(ModelFolder::hasTokenizer), spec, false);
+        return ofRun(run, tokenizerOf(run), Optional.of(spec), false);
+    }
+
+    private static Optional<Path> tokenizerOf(Path run) {
+        return Optional.of(run.resolve(ModelFolder.TOKENIZER)).filter(ModelFolder::hasTokenizer);
     }
 
     static ModelConventions untrained(ModelSpec spec, Path override) throws IOException {
@@ -76,8 +89,8 @@ final class ConventionReader {
     }
 
     /** @param followsPaths whether a starting model outside the run's folder may be read */
-    private static ModelConventions ofRun(Path run, Optional<Path> tokenizer, ModelSpec spec, boolean followsPaths)
-            throws IOException {
+    private static ModelConventions ofRun(
+            Path run, Optional<Path> tokenizer, Optional<ModelSpec> spec, boolean followsPaths) throws IOException {
         Optional<TrainedChatFormat> trained = TrainedChatFormat.read(run, tokenizer, followsPaths);
         if (trained.isPresent()) {
             return new ModelConventions(
@@ -86,17 +99,16 @@ final class ConventionReader {
                             Optional.of(trained.get().template()),
                             true,
                             trained.get().classes()),
-                    new Settings(
-                            Optional.of(spec), Optional.ofNullable(trained.get().generation()), true));
+                    new Settings(spec, Optional.ofNullable(trained.get().generation()), true));
         }
         return new ModelConventions(
                 tokenizer,
                 new Format(templateIn(tokenizer), false, List.of()),
                 new Settings(
-                        Optional.of(spec),
-                        settingsOfStart(run, followsPaths)
-                                .map(start ->
-                                        spec.hasRecordedIds() ? InferenceDefaults.withTokenIds(start, spec) : start),
+                        spec,
+                        settingsOfStart(run, followsPaths).map(start -> spec.filter(ModelSpec::hasRecordedIds)
+                                .map(ids -> InferenceDefaults.withTokenIds(start, ids))
+                                .orElse(start)),
                         true));
     }
 

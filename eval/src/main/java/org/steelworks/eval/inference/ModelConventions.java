@@ -1,5 +1,6 @@
 package org.steelworks.eval.inference;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -275,8 +276,9 @@ public final class ModelConventions {
         if (added.isEmpty()) {
             return this;
         }
-        ObjectNode generation =
-                settings.generation.orElseGet(() -> InferenceDefaults.pretrainedConfig(spec.orElseThrow()));
+        ObjectNode generation = settings.generation
+                .or(() -> spec.map(InferenceDefaults::pretrainedConfig))
+                .orElseGet(JsonNodeFactory.instance::objectNode);
         return new ModelConventions(
                 tokenizer,
                 format,

@@ -273,6 +273,14 @@ public final class EvalRun {
         if (spec.promptOptions().thinking() != Thinking.AUTO) {
             key += "\nthinking " + spec.promptOptions().thinking().key();
         }
+        if (model.hasTokenizer()) {
+            // Earlier releases kept an end token that is not special in the answers of their journals.
+            int[] stops = model.conventions().chatStops(model.tokenizer()).stream()
+                    .mapToInt(Integer::intValue)
+                    .toArray();
+            String text = model.tokenizer().decode(stops, true);
+            key += text.isEmpty() ? "" : "\nends " + text;
+        }
         return Sha256.of(key).substring(0, 16);
     }
 

@@ -12,7 +12,6 @@ import org.steelworks.checkpoint.catalog.CheckpointPublisher;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.checkpoint.ledger.StepPrefix;
-import org.steelworks.core.family.WrapperFamily;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
@@ -74,7 +73,6 @@ public final class StepFiles {
             run.fetchInitialWeights(listener::note);
             linkStart(run, folder);
         } else if (run.spec().model().init() != null
-                && WrapperFamily.canHold(run.spec().model().spec())
                 && Files.isDirectory(Path.of(run.spec().model().init()))) {
             linkStart(run, folder);
         }
@@ -86,7 +84,7 @@ public final class StepFiles {
         }
     }
 
-    /** Links the base model into the folder, because an adapter checkpoint and the export of a wrapper look there. */
+    /** Links the base model into the folder, because an adapter checkpoint and an export look there. */
     private static void linkStart(RecordedRun run, Path folder) throws IOException {
         Files.createSymbolicLink(
                 folder.resolve(AdaptedModel.INITIAL_MODEL_FOLDER),

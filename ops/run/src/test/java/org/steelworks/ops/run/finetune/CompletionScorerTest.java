@@ -68,6 +68,28 @@ class CompletionScorerTest {
     }
 
     @Test
+    void shouldDropAnOrdinaryEndTokenUnlessAnEarlierReleaseStoredTheRow() throws IOException {
+        String current = RewardRow.current(RewardRow.of("{\"answer\": 7}").fields())
+                .fields()
+                .toString();
+        String stored = "{\"answer\": 7, \"steelworks_scoring\": 2}";
+        try (CompletionScorer scorer =
+                new CompletionScorer(settings("gsm8k", List.of(), false), TinyModel.tokenizer())) {
+            // The tokens are bytes, and the last one ends the answer.
+            int[] ids = "#### 70".chars().toArray();
+            List<RewardFunction.Answer> answers =
+                    List.of(new RewardFunction.Answer(ids, true), new RewardFunction.Answer(ids, false));
+
+            assertThat(scorer.score(ids, current, answers, CompletionScorerTest::noOp))
+                    .extracting(RewardFunction.ScoredAnswer::reward)
+                    .containsExactly(1.0, 0.0);
+            assertThat(scorer.score(ids, stored, answers, CompletionScorerTest::noOp))
+                    .extracting(RewardFunction.ScoredAnswer::reward)
+                    .containsExactly(0.0, 0.0);
+        }
+    }
+
+    @Test
     void shouldReadSteelLlmRowsAndIncludeThePromptOnlyIfConfigured() throws IOException {
         String row = "{\"reward_model\": {\"ground_truth\": \"A\"}, \"extra_info\": {" + OPTIONS + "}}";
         String prompt = "Which? A. red B. green C. blue D. grey";
