@@ -8,10 +8,7 @@ import java.util.Locale;
 import org.steelworks.data.read.input.DisplayName;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.foreign.IdSample;
-import org.steelworks.data.shard.foreign.IdType;
 import org.steelworks.data.shard.foreign.TokenArray;
-import org.steelworks.data.shard.foreign.TokenFormat;
-import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Describes converted tokens from the shards that were written, so that a wrong result shows before a run learns it. */
@@ -31,14 +28,14 @@ final class ConversionSummary {
             notes.add(String.format(
                     Locale.ROOT, "the mean length of a document is %,.1f tokens", (double) tokens / index.documents()));
         }
-        TokenArray first = ids(folder, index.shards().get(0));
+        TokenArray first = index.shards().get(0).ids(folder);
         String text = tokenizer.decode(first.readUnchecked(0, (int) Math.min(first.count(), SAMPLE_IDS)), false);
         int characters = Math.min(text.codePointCount(0, text.length()), SAMPLE_CHARACTERS);
         String start = text.substring(0, text.offsetByCodePoints(0, characters));
         notes.add("a decoded sample, from the start of the shards: " + DisplayName.of(start.replace("\n", "\\n")));
         double padding = Math.max(
                 paddingShare(first, marks),
-                paddingShare(ids(folder, index.shards().get(index.shards().size() - 1)), marks));
+                paddingShare(index.shards().get(index.shards().size() - 1).ids(folder), marks));
         if (padding > MAX_PADDING_SHARE) {
             notes.add(String.format(
                     Locale.ROOT,
@@ -48,12 +45,6 @@ final class ConversionSummary {
                     100 * padding));
         }
         return notes;
-    }
-
-    private static TokenArray ids(Path folder, ShardIndex.Shard shard) {
-        IdType type = shard.header().type().bytes() == Short.BYTES ? IdType.UINT16 : IdType.INT32;
-        return new TokenArray(
-                folder.resolve(shard.file()), TokenFormat.HEADERLESS, type, ShardHeader.BYTES, shard.tokens());
     }
 
     private static double paddingShare(TokenArray shard, TokenMarks marks) throws IOException {

@@ -26,7 +26,22 @@ record PackPlan(List<Partition> partitions, RemainderRule remainder) {
         if (point.position().file() == files.size()) {
             return false;
         }
-        InputFiles.Input file = files.get(point.position().file());
+        return holdsIds(files.get(point.position().file()));
+    }
+
+    /** Whether any input is text. */
+    boolean hasText() throws IOException {
+        for (Partition partition : partitions) {
+            for (InputFiles.Input file : partition.files()) {
+                if (!holdsIds(file)) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private static boolean holdsIds(InputFiles.Input file) throws IOException {
         return file.array().isPresent()
                 || PackInput.idColumn(file, FieldRule.TEXT).isPresent();
     }

@@ -26,7 +26,8 @@ final class PackProcess {
             PackJournal journal,
             int groupRows,
             DocumentPart part,
-            EndTokenWatch endTokens) {}
+            EndTokenWatch endTokens,
+            RowEncoder encoder) {}
 
     private final Shared shared;
     private final int processIndex;
@@ -116,7 +117,7 @@ final class PackProcess {
         }
         PackBatch.Document document = ((PackBatch.Document) row).withLineNumber(line);
         shared.endTokens().see(file, document);
-        group.add(document);
+        group.add(packer.tokens() == 0 ? shared.encoder().asFirst(document) : document);
         if (group.size() == shared.groupRows()) {
             writeGroup(file, line);
         }

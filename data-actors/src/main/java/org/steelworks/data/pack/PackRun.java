@@ -11,6 +11,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.io.Disk;
+import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.ProvenanceWriter;
 import org.steelworks.data.shard.ShardFolder;
 import org.steelworks.data.shard.ShardIndex;
@@ -51,7 +52,7 @@ public final class PackRun {
         this.inputs = inputs;
         this.notices = notices;
         this.plan = PackPlan.of(inputs.files(), spec.rules());
-        this.encoder = new RowEncoder(spec.rules(), tokenizer, eosTokenId());
+        this.encoder = new RowEncoder(spec, tokenizer, eosTokenId());
         this.format = new ShardWriter.Format(
                 TokenType.forVocabulary(tokenizer.vocabularySize()),
                 spec.blockLength(),
@@ -122,8 +123,10 @@ public final class PackRun {
     }
 
     private String optionsDigest(String tokenizerDigest) throws IOException {
+        // Without a prefix, this is the digest of earlier releases, whose documents had none.
         return Sha256.of(List.of(RULES_VERSION, spec.rules(), format, tokenizerDigest, eosTokenId())
-                + String.join(" ", spec.inputArguments()));
+                + String.join(" ", spec.inputArguments())
+                + (!encoder.prefix().isEmpty() && plan.hasText() ? encoder.prefix() : ""));
     }
 
     private PackReport pack(Path tokenizerFolder, Consumer<PackProgress> listener) throws IOException {
@@ -214,7 +217,8 @@ public final class PackRun {
                     journal,
                     groupRows,
                     spec.part(),
-                    new EndTokenWatch(tokenizer.specialTokens(), notices));
+                    new EndTokenWatch(tokenizer.specialTokens(), notices),
+                    encoder);
             for (int process = journal.remainderNotes().size();
                     process < plan.partitions().size();
                     process++) {
@@ -270,6 +274,9 @@ public final class PackRun {
     private PackReport report(
             ShardFolder folder, PackJournal journal, PackProgressTracker.Counts counts, RejectLog quarantine)
             throws IOException {
+        boolean recordsPrefix = tokenizer.promptPrefix().length > 0
+                && !encoder.usesSteelLlmRules()
+                && counts.conversion().tokens() == 0;
         ShardIndex index = new ShardIndex(
                 spec.blockLength(),
                 tokenizer.digest(),
@@ -277,6 +284,7 @@ public final class PackRun {
                 padTokenId(),
                 eosTokenId(),
                 tokenizer.bos().orElse(-1),
+                recordsPrefix ? encoder.prefix() : null,
                 counts.documents(),
                 journal.shards());
         List<String> notes = new ArrayList<>(inputs.notes());
@@ -291,6 +299,13 @@ public final class PackRun {
             notes.addAll(ConversionSummary.notes(folder.staging(), index, counts.tokens(), tokenizer, encoder.marks()));
         }
         inputWarning.ifPresent(notes::add);
+        if (counts.conversion().tokens() > 0
+                && !encoder.prefix().isEmpty()
+                && PackedWith.of(folder.staging().toString(), index, false)
+                        .lacksBos(encoder.prefix().get(0))) {
+            notes.add("warning: the converted documents do not begin with the BOS token that this tokenizer adds to"
+                    + " prompts, and keep their ids; if the model needs that token, pack their text instead");
+        }
         boolean onlyIds = counts.tokens()
                 == counts.conversion().tokens() + counts.conversion().endsAdded();
         return new PackReport(

@@ -25,6 +25,7 @@ import org.steelworks.data.shard.foreign.IdType;
  * @param tokenType the type of the ids in token files without a header
  * @param endToken the text or id of the special token that replaces the tokenizer's end token
  * @param part the documents to pack
+ * @param addsBos whether text begins with the tokenizer's prompt prefix. Steel-LLM's rules never add it
  */
 public record PackSpec(
         List<Path> inputs,
@@ -38,7 +39,8 @@ public record PackSpec(
         CorpusOptions options,
         Optional<IdType> tokenType,
         Optional<String> endToken,
-        DocumentPart part) {
+        DocumentPart part,
+        boolean addsBos) {
     /** Chooses the shard size automatically. */
     public static final int AUTO_SIZE = 0;
 
@@ -97,7 +99,8 @@ public record PackSpec(
                 CorpusOptions.DEFAULT,
                 Optional.empty(),
                 Optional.empty(),
-                DocumentPart.ALL);
+                DocumentPart.ALL,
+                true);
     }
 
     /** The command-line options for reading the inputs that differ from their defaults. */

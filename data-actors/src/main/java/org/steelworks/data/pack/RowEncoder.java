@@ -5,6 +5,7 @@ import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RawParser;
@@ -12,12 +13,37 @@ import org.steelworks.data.shard.ProvenanceWriter;
 import org.steelworks.text.StrictUtf8;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Parses and tokenizes records. Thread-safe. */
-record RowEncoder(PackRules rules, Tokenizer tokenizer, TokenMarks marks) {
+/**
+ * Parses and tokenizes records. Thread-safe.
+ *
+ * @param prefix the tokens that begin a document of text: the tokenizer's prompt prefix, or none
+ */
+record RowEncoder(PackRules rules, Tokenizer tokenizer, TokenMarks marks, List<Integer> prefix) {
 
     /** @param eos the token that ends a document by the corrected rules */
-    RowEncoder(PackRules rules, Tokenizer tokenizer, int eos) throws IOException {
-        this(rules, tokenizer, TokenMarks.of(tokenizer, eos));
+    RowEncoder(PackSpec spec, Tokenizer tokenizer, int eos) throws IOException {
+        this(
+                spec.rules(),
+                tokenizer,
+                TokenMarks.of(tokenizer, eos),
+                spec.addsBos() && spec.rules() instanceof PackRules.Corrected
+                        ? IntStream.of(tokenizer.promptPrefix()).boxed().toList()
+                        : List.of());
+    }
+
+    /** Whether the prefix is the end token, so that the end of one document begins the next. */
+    private boolean endServesAsPrefix() {
+        return prefix.equals(List.of(marks.eos()));
+    }
+
+    /** Returns a document as the first of all, which no end token precedes. */
+    PackBatch.Document asFirst(PackBatch.Document document) {
+        if (!endServesAsPrefix() || !document.conversion().equals(ConversionCounts.NONE)) {
+            return document;
+        }
+        int[] ids = IntStream.concat(IntStream.of(marks.eos()), IntStream.of(document.ids()))
+                .toArray();
+        return new PackBatch.Document(document.number(), ids, false);
     }
 
     boolean usesSteelLlmRules() {
@@ -51,9 +77,9 @@ record RowEncoder(PackRules rules, Tokenizer tokenizer, TokenMarks marks) {
             return new PackBatch.Rejected(
                     lineNumber, row.reject().reason(), row.reject().excerpt(), false);
         }
-        int[] textIds = tokenizer.encode(row.text());
-        int[] ids = Arrays.copyOf(textIds, textIds.length + 1);
-        ids[textIds.length] = marks.eos();
+        int[] textIds = prefix.isEmpty() ? tokenizer.encode(row.text()) : tokenizer.encodePrompt(row.text());
+        int[] ids = Arrays.copyOfRange(textIds, endServesAsPrefix() ? 1 : 0, textIds.length + 1);
+        ids[ids.length - 1] = marks.eos();
         return document(lineNumber, ids);
     }
 

@@ -22,6 +22,7 @@ import org.steelworks.data.shard.format.InvalidShard;
  * @param bosId the begin token, or -1
  * @param eosId the token that ends a document
  * @param padId the padding token
+ * @param documentStart the token that begins the documents, or a constant of {@link DocumentStart}
  * @param nested whether the folder is not named itself, but is a subfolder of one that has no index
  */
 public record PackedWith(
@@ -32,6 +33,7 @@ public record PackedWith(
         int bosId,
         int eosId,
         int padId,
+        int documentStart,
         boolean nested) {
     /**
      * Reads the index in each folder or next to each file, in order. For a folder without one, reads those of its
@@ -68,6 +70,7 @@ public record PackedWith(
         return of(folder.toString(), ShardIndex.read(folder), nested);
     }
 
+    /** Reads a sample of the shards if the index does not say how documents begin. */
     public static PackedWith of(String folder, ShardIndex index, boolean nested) {
         return new PackedWith(
                 folder,
@@ -77,6 +80,7 @@ public record PackedWith(
                 index.bosId(),
                 index.eosId(),
                 index.padId(),
+                DocumentStart.of(Path.of(folder), index),
                 nested);
     }
 
@@ -93,6 +97,11 @@ public record PackedWith(
                 .filter(id -> sets.stream().noneMatch(set -> set.eosId == id))
                 .findFirst()
                 .orElse(TrainSpec.IGNORE_NOTHING));
+    }
+
+    /** Whether the documents are known not to begin with a BOS token. One that also ends them precedes the next one. */
+    public boolean lacksBos(int bos) {
+        return documentStart != bos && documentStart != DocumentStart.UNKNOWN && bos != eosId;
     }
 
     /** The folder with the copy of the tokenizer, which need not exist. */

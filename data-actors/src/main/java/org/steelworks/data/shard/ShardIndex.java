@@ -13,6 +13,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import org.steelworks.core.digest.JsonErrorPosition;
+import org.steelworks.data.shard.foreign.IdType;
+import org.steelworks.data.shard.foreign.TokenArray;
+import org.steelworks.data.shard.foreign.TokenFormat;
 import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.data.shard.format.TokenType;
@@ -26,6 +29,8 @@ import org.steelworks.data.shard.format.TokenType;
  * @param padId the padding token
  * @param eosId the token that ends a document
  * @param bosId the tokenizer's begin token, or -1 if it has none or the index does not record it
+ * @param documentPrefix the tokens that were put before each document. It is null if that is not recorded: for a
+ *     tokenizer that adds none, for converted ids, under Steel-LLM's rules, and by earlier releases
  * @param documents the total number of documents
  * @param shards the shards, in order
  */
@@ -36,6 +41,7 @@ public record ShardIndex(
         int padId,
         int eosId,
         int bosId,
+        List<Integer> documentPrefix,
         long documents,
         List<Shard> shards) {
     /** Name of the file. */
@@ -43,6 +49,7 @@ public record ShardIndex(
 
     private static final String FORMAT = "steel-shards";
     private static final int VERSION = 1;
+    private static final String DOCUMENT_PREFIX = "document_prefix";
     private static final JsonMapper JSON = JsonMapper.builder()
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
             .build();
@@ -55,7 +62,13 @@ public record ShardIndex(
      * @param blocks the number of blocks, including padding
      * @param tokens the number of tokens, excluding padding
      */
-    public record Shard(String file, String sha256, ShardHeader header, long blocks, long tokens) {}
+    public record Shard(String file, String sha256, ShardHeader header, long blocks, long tokens) {
+        /** The shard's tokens without its padding. */
+        public TokenArray ids(Path folder) {
+            IdType type = header.type().bytes() == Short.BYTES ? IdType.UINT16 : IdType.INT32;
+            return new TokenArray(folder.resolve(file), TokenFormat.HEADERLESS, type, ShardHeader.BYTES, tokens);
+        }
+    }
 
     public ShardIndex {
         shards = List.copyOf(shards);
@@ -70,7 +83,7 @@ public record ShardIndex(
             int eosId,
             long documents,
             List<Shard> shards) {
-        this(blockLength, tokenizerDigest, vocabularySize, padId, eosId, -1, documents, shards);
+        this(blockLength, tokenizerDigest, vocabularySize, padId, eosId, -1, null, documents, shards);
     }
 
     /** The total number of tokens, excluding padding. */
@@ -93,6 +106,9 @@ public record ShardIndex(
         root.put("pad_id", padId).put("eos_id", eosId);
         if (bosId >= 0) {
             root.put("bos_id", bosId);
+        }
+        if (documentPrefix != null) {
+            documentPrefix.forEach(root.putArray(DOCUMENT_PREFIX)::add);
         }
         root.put("documents", documents).put("tokens", tokens()).put("blocks", blocks());
         var list = root.putArray("shards");
@@ -144,6 +160,8 @@ public record ShardIndex(
         for (JsonNode node : root.path("shards")) {
             shards.add(shard(file, node));
         }
+        List<Integer> prefix = new ArrayList<>();
+        root.path(DOCUMENT_PREFIX).forEach(id -> prefix.add(id.asInt()));
         return new ShardIndex(
                 Math.toIntExact(fields.number("block_length")),
                 fields.text("tokenizer_digest"),
@@ -151,6 +169,7 @@ public record ShardIndex(
                 Math.toIntExact(fields.number("pad_id")),
                 Math.toIntExact(fields.number("eos_id")),
                 root.path("bos_id").asInt(-1),
+                root.path(DOCUMENT_PREFIX).isArray() ? List.copyOf(prefix) : null,
                 fields.number("documents"),
                 shards);
     }

@@ -53,7 +53,7 @@ class DataSerializationTest {
         ActorRef<ShardSupervisor.Command> supervisor =
                 kit.createTestProbe(ShardSupervisor.Command.class).getRef();
         ListedShard shard = new ListedShard("shards/a.bin", new ShardEntry("ab".repeat(32), 9));
-        PackedWith packed = new PackedWith("/shards", 2049, 151_936, "cd", -1, 7, 5, true);
+        PackedWith packed = new PackedWith("/shards", 2049, 151_936, "cd", -1, 7, 5, 2, true);
         ShardRequest.Added added = new ShardRequest.Added(0, List.of("/more", "/evenmore/a.bin"));
         DataLedger initialLedger = DataLedger.empty(List.of(1L, 2L))
                 .with(0, new Segment(0, 0, 0, List.of(new ShardEntry("ab".repeat(32), 9))));

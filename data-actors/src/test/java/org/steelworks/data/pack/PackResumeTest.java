@@ -54,6 +54,7 @@ class PackResumeTest {
     private PackRules rules = new PackRules.Corrected(FieldRule.TEXT);
     private int blocksPerShard = 1000;
     private Optional<String> endToken = Optional.empty();
+    private boolean addsBos = true;
     private DocumentPart part = DocumentPart.ALL;
     private final List<String> notices = new ArrayList<>();
 
@@ -139,6 +140,28 @@ class PackResumeTest {
         assertThat(PackRun.run(spec("out"), p -> {}, notices::add).index()).isEqualTo(whole);
         assertThat(notices).last().asString().endsWith("after " + shards + " finished shards");
         assertThat(PackRun.run(spec("new"), p -> {}).index().vocabularySize()).isEqualTo(263);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {TinyTokenizer.START, TinyTokenizer.EOS})
+    void shouldResumeWithBos(int bos) throws IOException {
+        TestTokenizerDefinitions.writeWithBos(bos, tokenizer);
+        write("a", "jsonl");
+
+        assertResumes("after " + interruptAfter(1) + " finished shards");
+    }
+
+    /** Earlier releases began documents as a tokenizer without BOS does. The tokenizer's digest is the same. */
+    @ParameterizedTest
+    @CsvSource({"true, the release have changed", "false, finished shards"})
+    void shouldNotMixDocumentsWithAndWithoutBos(boolean withBos, String notice) throws IOException {
+        TestTokenizerDefinitions.write(TestTokenizerDefinitions.tiny(), tokenizer);
+        write("a", "jsonl");
+        interruptAfter(1);
+        TestTokenizerDefinitions.writeWithBos(TinyTokenizer.START, tokenizer);
+        addsBos = withBos;
+
+        assertResumes(notice);
     }
 
     @Test
@@ -267,7 +290,7 @@ class PackResumeTest {
             DiskSpaceCheck space = new DiskSpaceCheck(
                     spec("out"),
                     InputFiles.find(List.of(inputDir), false),
-                    new RowEncoder(rules, tiny, TinyTokenizer.EOS),
+                    new RowEncoder(spec("out"), tiny, TinyTokenizer.EOS),
                     TokenType.UINT16);
 
             assertThat(space.check(2_100_000, 0)).isEmpty();
@@ -313,7 +336,8 @@ class PackResumeTest {
                 CorpusOptions.DEFAULT,
                 Optional.empty(),
                 endToken,
-                part);
+                part,
+                addsBos);
     }
 
     /**

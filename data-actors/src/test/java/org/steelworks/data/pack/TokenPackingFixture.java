@@ -43,6 +43,7 @@ abstract class TokenPackingFixture {
     int blocksPerShard = 1;
     Optional<IdType> type = Optional.empty();
     Optional<String> endToken = Optional.empty();
+    boolean addsBos = true;
     DocumentPart part = DocumentPart.ALL;
     CorpusOptions options = CorpusOptions.DEFAULT;
     PackRules rules = new PackRules.Corrected(FieldRule.TEXT);
@@ -72,7 +73,8 @@ abstract class TokenPackingFixture {
                 options,
                 type,
                 endToken,
-                part);
+                part,
+                addsBos);
     }
 
     PackReport pack(Path... inputs) throws IOException {

@@ -48,9 +48,15 @@ final class BitsPerByteRun implements LikelihoodRun {
         this.documentCount = data.texts().size();
         this.totalDocuments = data.available();
         Tokenizer tokenizer = model.tokenizer();
-        this.prefixTokenId = tokenizer
-                .bos()
-                .orElse(tokenizer.specialTokens().eos().orElse(model.spec().eosId()));
+        int[] prefix = tokenizer.promptPrefix();
+        this.prefixTokenId = prefix.length > 0
+                ? prefix[0]
+                : tokenizer
+                        .bos()
+                        .orElse(tokenizer
+                                .specialTokens()
+                                .eos()
+                                .orElse(model.spec().eosId()));
         if (prefixTokenId < 0) {
             throw new IOException("bpb needs a token to put before each document, but " + tokenizer
                     + " has neither bos_token nor eos_token; name one in tokenizer_config.json");
@@ -58,9 +64,11 @@ final class BitsPerByteRun implements LikelihoodRun {
         int maxPositions = model.spec().maxPositions();
         for (int document = 0; document < documentCount; document++) {
             String text = data.texts().get(document);
-            int[] ids = IntStream.concat(IntStream.of(prefixTokenId), IntStream.of(tokenizer.encodePrompt(text)))
-                    .toArray();
-            for (int from = 1; from < ids.length; from += maxPositions) {
+            int[] ids = prefix.length > 0
+                    ? tokenizer.encodePrompt(text)
+                    : IntStream.concat(IntStream.of(prefixTokenId), IntStream.of(tokenizer.encode(text)))
+                            .toArray();
+            for (int from = Math.max(1, prefix.length); from < ids.length; from += maxPositions) {
                 int to = Math.min(from + maxPositions, ids.length);
                 long bytes = to == ids.length ? text.getBytes(StandardCharsets.UTF_8).length : 0;
                 windows.add(new Window(document, ids, from, to, bytes));

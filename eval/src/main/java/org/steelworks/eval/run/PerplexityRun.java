@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.ShardSet;
 import org.steelworks.data.shard.format.InvalidShard;
@@ -32,13 +34,15 @@ final class PerplexityRun implements LikelihoodRun {
     private final LanguageModel model;
     private final ShardSet shards;
     private final ShardIndex index;
+    private final boolean lacksBos;
     private final long totalBlocks;
     private final long samples;
 
-    private PerplexityRun(LanguageModel model, ShardSet shards, ShardIndex index, long limit) {
+    private PerplexityRun(LanguageModel model, ShardSet shards, ShardIndex index, boolean lacksBos, long limit) {
         this.model = model;
         this.shards = shards;
         this.index = index;
+        this.lacksBos = lacksBos;
         this.totalBlocks = shards.members().stream()
                 .mapToLong(member -> member.entry().blocks())
                 .sum();
@@ -65,7 +69,10 @@ final class PerplexityRun implements LikelihoodRun {
         }
         ShardSet.Requirements expectation =
                 new ShardSet.Requirements(index.blockLength(), index.padId(), ShardSet.ShardOrder.AS_PACKED);
-        return new PerplexityRun(model, ShardSet.open(List.of(folder), expectation), index, spec.limit());
+        int[] prefix = model.hasTokenizer() ? model.tokenizer().promptPrefix() : new int[0];
+        boolean lacksBos = prefix.length > 0
+                && PackedWith.of(folder.toString(), index, false).lacksBos(prefix[0]);
+        return new PerplexityRun(model, ShardSet.open(List.of(folder), expectation), index, lacksBos, spec.limit());
     }
 
     @Override
@@ -155,7 +162,12 @@ final class PerplexityRun implements LikelihoodRun {
 
     @Override
     public Optional<String> note(List<ObjectNode> lines) {
-        return LikelihoodRun.lookaheadWarning(name(), model);
+        Optional<String> bos = lacksBos
+                ? Optional.of("warning: the documents of these shards do not begin with the model's BOS token, so ppl"
+                        + " may look too bad. Pack their text again, without --no-bos")
+                : Optional.empty();
+        return Stream.concat(LikelihoodRun.lookaheadWarning(name(), model).stream(), bos.stream())
+                .reduce((first, second) -> first + "\n" + second);
     }
 
     @Override

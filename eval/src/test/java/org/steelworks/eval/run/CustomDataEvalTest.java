@@ -30,6 +30,8 @@ import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.source.CustomExamples;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.reward.ExactMatch;
+import org.steelworks.text.tokens.TestTokenizerDefinitions;
+import org.steelworks.text.tokens.TinyTokenizer;
 
 class CustomDataEvalTest {
     @TempDir
@@ -65,6 +67,19 @@ class CustomDataEvalTest {
             double nats = loss(loaded, ids, 0, 257) + loss(loaded, ids, 44, 301) - loss(loaded, ids, 44, 257);
             // The two sums differ only in the order of their terms.
             assertThat(report.primaryScoreByTask().get("bpb")).isCloseTo(nats / 300 / Math.log(2), within(1e-9));
+        }
+    }
+
+    @Test
+    void shouldBeginWithOneBosForBitsPerByte() throws IOException {
+        TestTokenizerDefinitions.writeWithBos(TinyTokenizer.START, model);
+
+        ScoreReport report = run(EvalTask.BITS_PER_BYTE, "text.txt", "abc");
+
+        try (LanguageModel loaded = LanguageModel.load(model, null, ModelDevice.cpu(1))) {
+            double nats = loss(loaded, new int[] {TinyTokenizer.START, 'a', 'b', 'c'}, 0, 4);
+            // The two sums differ only in the order of their terms.
+            assertThat(report.primaryScoreByTask().get("bpb")).isCloseTo(nats / 3 / Math.log(2), within(1e-9));
         }
     }
 

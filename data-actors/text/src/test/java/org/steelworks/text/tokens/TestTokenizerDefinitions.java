@@ -79,4 +79,23 @@ public final class TestTokenizerDefinitions {
         Goldens.JSON.writeValue(folder.resolve("tokenizer.json").toFile(), definition);
         return folder;
     }
+
+    /** Writes {@link #tiny()} with a post-processor that begins each prompt with this token. */
+    public static Path writeWithBos(int bos, Path folder) throws IOException {
+        return write(withBos(tiny(), bos), folder);
+    }
+
+    /** Gives a definition a post-processor that begins each prompt with this token. */
+    public static ObjectNode withBos(ObjectNode definition, int bos) {
+        ObjectNode processor = definition.putObject("post_processor").put("type", "TemplateProcessing");
+        ArrayNode pieces = processor.putArray("single");
+        pieces.addObject().putObject("SpecialToken").put("id", "bos").put("type_id", 0);
+        pieces.addObject().putObject("Sequence").put("id", "A").put("type_id", 0);
+        processor.set("pair", pieces.deepCopy());
+        ObjectNode token =
+                processor.putObject("special_tokens").putObject("bos").put("id", "bos");
+        token.putArray("ids").add(bos);
+        token.putArray("tokens").add("bos");
+        return definition;
+    }
 }

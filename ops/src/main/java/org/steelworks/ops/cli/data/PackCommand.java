@@ -115,6 +115,11 @@ public final class PackCommand implements Callable<Integer> {
     private String endToken;
 
     @Option(
+            names = "--no-bos",
+            description = "Do not begin documents with the BOS token that the tokenizer adds to prompts.")
+    private boolean noBos;
+
+    @Option(
             names = "--part",
             paramLabel = "FROM-TO",
             description = "Pack only a fixed random part of the documents, in percent: for example, 0-99 for training"
@@ -182,7 +187,8 @@ public final class PackCommand implements Callable<Integer> {
                             compat,
                             set,
                             processes)
-                    + String.join(" ", packSpec.inputArguments());
+                    + String.join(" ", packSpec.inputArguments())
+                    + (noBos ? " --no-bos" : "");
             Path reportFile = Path.of(output.path() + ".report");
             if (output.claimFolder(commandKey)) {
                 spec.commandLine()
@@ -219,7 +225,8 @@ public final class PackCommand implements Callable<Integer> {
                 inputOptions.read(),
                 Optional.ofNullable(tokenType).map(IdType::ofOption),
                 Optional.ofNullable(endToken),
-                part == null ? DocumentPart.ALL : DocumentPart.parse(part));
+                part == null ? DocumentPart.ALL : DocumentPart.parse(part),
+                !noBos);
     }
 
     private PackReport pack(PackSpec packSpec) throws IOException {

@@ -27,6 +27,7 @@ import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.OwnCorpus;
 import org.steelworks.ops.cli.Steel;
+import org.steelworks.text.tokens.TestTokenizerDefinitions;
 
 /** Tests what the commands say about a pretraining run's tokens before it starts. */
 class PretrainingTokensTest {
@@ -266,6 +267,40 @@ class PretrainingTokensTest {
         assertThat(warnings("data.train=[{path: shards}, {path: listed}]")).isEmpty();
         assertThat(warnings("data.train=[{path: shards}, {path: listed}]", "model.tokenizer=" + tokenizer))
                 .isEmpty();
+    }
+
+    @Test
+    void shardsWithoutTheBosTokenOfPromptsGetAWarning() throws IOException {
+        int bos = id(tokenizer, START);
+        edit(tokenizer.resolve("tokenizer.json"), json -> TestTokenizerDefinitions.withBos(json, bos));
+        Path model = corpus.model("start", config, tokenizer, List.of());
+        Path withBos = corpus.pack("with", tokenizer, 5);
+        Steel.ok(
+                "pack",
+                "--in",
+                corpus.path("with.jsonl"),
+                "--tokenizer",
+                tokenizer,
+                "--block",
+                OwnCorpus.BLOCK,
+                "--no-bos",
+                "--out",
+                corpus.path("without"));
+        String warning = "do not begin with the BOS token \"" + START + "\"";
+
+        assertThat(warnings("model.init=" + model)).contains("shards and in 1 more", warning);
+        assertThat(warnings("data.train=[{path: without}]", "data.validation=[]"))
+                .contains(warning);
+        assertThat(warnings("data.train=[{path: with}]", "data.validation=[]")).isEmpty();
+        assertThat(perplexity(model, corpus.path("shards"))).contains("BOS token");
+        assertThat(perplexity(model, withBos)).doesNotContain("BOS token");
+    }
+
+    private String perplexity(Path model, Path shards) {
+        CliRun run = CliRun.of(
+                "eval", "--model", model, "--tasks=ppl", "--limit=1", "--data", shards, "--out", corpus.path("scores"));
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        return run.out() + run.err();
     }
 
     private void addSpecialToken(int id, String text) throws IOException {

@@ -7,11 +7,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.data.read.input.CorpusOptions;
+import org.steelworks.ops.cli.OwnCorpus;
+import org.steelworks.text.tokens.TestTokenizerDefinitions;
+import org.steelworks.text.tokens.TinyTokenizer;
 
 class DocumentSplitTest {
     @Test
@@ -54,5 +58,22 @@ class DocumentSplitTest {
                 .content()
                 .contains("baker")
                 .doesNotContain("miller");
+    }
+
+    @Test
+    void shouldBeginTrainingAndHeldOutDocumentsWithBos(@TempDir Path dir) throws IOException {
+        Path tokenizer = TestTokenizerDefinitions.writeWithBos(
+                TinyTokenizer.START, TinyTokenizer.write(dir.resolve("tokenizer")));
+        DocumentSplit split = DocumentSplit.write(
+                new DocumentReader(CorpusOptions.DEFAULT, note -> {}),
+                DataLayout.of(List.of(SampleData.DOCUMENT.writeTraining(dir, 200)), Map.of(), false),
+                List.of(),
+                dir);
+
+        split.pack(tokenizer, 64, OptionalLong.empty());
+
+        for (String shards : List.of(DocumentSplit.TRAIN_SHARDS, DocumentSplit.HELD_OUT_SHARDS)) {
+            assertThat(OwnCorpus.blocks(dir.resolve(shards)).get(0)).startsWith(TinyTokenizer.START, 'O');
+        }
     }
 }

@@ -20,6 +20,7 @@ import org.steelworks.text.tokens.Tokenizer;
  * What the rules need to know about a tokenizer. An absent token is -1.
  *
  * @param hasDigest whether a stored digest belongs to it
+ * @param promptStart the token that it puts first in a prompt
  * @param markers the ids of its special, end and padding tokens, by their text. All other tokens are ordinary
  * @param bytes the bytes of a token, which are empty for an unknown id
  */
@@ -30,6 +31,7 @@ record KnownTokenizer(
         int largestId,
         int largestTextId,
         int bosId,
+        int promptStart,
         Map<String, Integer> markers,
         IntFunction<byte[]> bytes) {
     static KnownTokenizer read(Path folder) throws IOException {
@@ -46,6 +48,7 @@ record KnownTokenizer(
                     tokenizer.largestId(),
                     tokenizer.largestTextId(),
                     tokenizer.bos().orElse(-1),
+                    IntStream.of(tokenizer.promptPrefix()).findFirst().orElse(-1),
                     markers,
                     tokenizer::bytes);
         }

@@ -62,6 +62,7 @@ final class TokenRule {
 
     private TokenDescription describe(OptionalInt requestedIgnoreIndex) throws InvalidShard {
         checkConfigEnd();
+        checkDocumentStarts();
         int bos = bos();
         List<Integer> otherEnds = otherEnds();
         int ignoreIndex =
@@ -118,6 +119,31 @@ final class TokenRule {
         if (tokenizer == null || !tokenizer.isMarker(stated)) {
             warnings.add(new Warning(
                     CONFIG, conflict + ", so the model gets that end token", "Remove " + EOS_KEY + " from that file"));
+        }
+    }
+
+    /** The starting model was trained with the BOS token of its own tokenizer. The new one gets that of the run's. */
+    private void checkDocumentStarts() {
+        Stream.concat(startTokenizer().stream(), Stream.ofNullable(tokenizer))
+                .filter(known -> known.promptStart() >= 0)
+                .findFirst()
+                .ifPresent(this::checkDocumentStarts);
+    }
+
+    private void checkDocumentStarts(KnownTokenizer known) {
+        List<String> folders = sources.shards().stream()
+                .filter(set -> set.lacksBos(known.promptStart()))
+                .map(PackedWith::folder)
+                .distinct()
+                .toList();
+        if (!folders.isEmpty()) {
+            warnings.add(new Warning(
+                    "data",
+                    "the documents in " + folders.get(0)
+                            + (folders.size() > 1 ? " and in " + (folders.size() - 1) + " more of the folders" : "")
+                            + " do not begin with the BOS token " + known.quoted(known.promptStart())
+                            + ", which the model gets before every prompt, so training and use would differ",
+                    "Pack their text again with steel pack --tokenizer " + known.folder() + ", without --no-bos"));
         }
     }
 
