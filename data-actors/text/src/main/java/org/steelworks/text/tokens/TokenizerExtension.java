@@ -1,7 +1,9 @@
 package org.steelworks.text.tokens;
 
 import static org.steelworks.text.tokens.ListedTokens.ADDED_TOKENS;
+import static org.steelworks.text.tokens.ListedTokens.ADDITIONAL_SPECIAL;
 import static org.steelworks.text.tokens.ListedTokens.DECODER;
+import static org.steelworks.text.tokens.ListedTokens.EXTRA_SPECIAL;
 import static org.steelworks.text.tokens.ListedTokens.LEGACY_FILE;
 import static org.steelworks.text.tokens.TokenizerFolder.JSON;
 import static org.steelworks.text.tokens.TokenizerFolder.TOKENIZER_JSON;
@@ -18,7 +20,7 @@ import java.util.Set;
 import org.steelworks.text.bpe.Vocabulary;
 
 /**
- * Writes a copy of a tokenizer with further added tokens. They are not special, and are matched in the text before it
+ * Writes a copy of a tokenizer with further added tokens. They are matched in the text before it
  * is normalized, as llama.cpp does. Blocks on disk I/O. Not thread-safe.
  */
 public final class TokenizerExtension {
@@ -62,8 +64,14 @@ public final class TokenizerExtension {
     }
 
     /** Adds a token that the tokenizer does not {@linkplain #has have}. */
-    public void add(String text) {
-        append(BpeDefinition.addedTokenJson(nextId, JSON.createObjectNode().put("content", text)));
+    public void add(String text, boolean special) {
+        append(BpeDefinition.addedTokenJson(
+                nextId, JSON.createObjectNode().put("content", text).put("special", special)));
+        if (special) {
+            // all_special_tokens of transformers has only the tokens of this list, which version 5 renamed.
+            String key = config.path(EXTRA_SPECIAL).isArray() ? EXTRA_SPECIAL : ADDITIONAL_SPECIAL;
+            (config.get(key) instanceof ArrayNode listed ? listed : config.putArray(key)).add(text);
+        }
     }
 
     /** Sets a key in the copy's {@code tokenizer_config.json}. */

@@ -41,6 +41,12 @@ final class EditOptions {
                     + " earlier pieces.")
     private Path tokens;
 
+    @Option(
+            names = "--add-special-tokens",
+            paramLabel = "FILE",
+            description = "Like --add-tokens, for special tokens such as the markers of a chat template.")
+    private Path specialTokens;
+
     /** Refuses a malformed list before any model is downloaded. */
     static final class Layers implements ITypeConverter<LayerSelection> {
         @Override
@@ -62,6 +68,7 @@ final class EditOptions {
                 Optional.ofNullable(averageLast).map(count -> new ModelEdits.LastCheckpoints(count, model.typed())),
                 averageWith,
                 Optional.ofNullable(layers),
-                Optional.ofNullable(tokens));
+                Optional.ofNullable(tokens),
+                Optional.ofNullable(specialTokens));
     }
 }

@@ -173,8 +173,8 @@ public final class ExportCommand implements Callable<Integer> {
         if (adapter && !edits.equals(ModelEdits.NONE)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    "--layers, --average-with, --average-last and --add-tokens change the merged model, which an"
-                            + " adapter cannot express: leave out --adapter");
+                    "--layers, --average-with, --average-last, --add-tokens and --add-special-tokens change the"
+                            + " merged model, which an adapter cannot express: leave out --adapter");
         }
         if (Invocation.of(spec).streams().terminal()) {
             // Opening verifies a checkpoint's checksums, and reports no progress.

@@ -209,6 +209,35 @@ class ExportEditsTest {
     }
 
     @Test
+    void specialTokensFollowTheOrdinaryOnes() throws IOException {
+        Path special = Files.writeString(folder.resolve("special.txt"), "<|turn|>\n<|im_end|>\n");
+
+        String err = export(model, "--add-special-tokens", special, "--add-tokens", tokens("xq \nyq"));
+
+        assertThat(err)
+                .contains("trailing spaces, which belong to their tokens: \"xq \".", "vocabulary: \"<|im_end|>\"");
+        try (Tokenizer tokenizer = Tokenizer.open(out)) {
+            int[] ids = tokenizer.encode("xq yq<|turn|>");
+            assertThat(ids).containsExactly(262, 263, 264);
+            assertThat(tokenizer.decode(ids, true)).isEqualTo("xq yq");
+        }
+        assertThat(JSON.readTree(out.resolve("tokenizer_config.json").toFile()).get("additional_special_tokens"))
+                .extracting(token -> token.asText())
+                .endsWith("<|turn|>");
+        assertThat(refusal(model, "--add-special-tokens", special, "--add-tokens", tokens("a<|turn|>")))
+                .contains("line 1", "contains the special token \"<|turn|>\"");
+        assertThat(refusal(model, "--add-special-tokens", folder.resolve("none")))
+                .contains("--add-special-tokens", "no such file");
+    }
+
+    @Test
+    void anAbsurdlyLongTokenIsRefused() throws IOException {
+        assertThat(refusal(model, "--add-tokens", tokens("xq\n" + "word, ".repeat(1000))))
+                .contains("line 2", "6,000 characters")
+                .hasSizeLessThan(500);
+    }
+
+    @Test
     void wrongFilesAndLayersAreRefused() throws IOException {
         assertThat(refusal(model, "--add-tokens", folder.resolve("none"))).contains("no such file");
         assertThat(refusal(model, "--add-tokens", tokens("\nz\n"))).contains("no new token");

@@ -51,8 +51,8 @@ final class ExportedModel implements Closeable {
         // These two can refuse their input before the models of a mean are read.
         Optional<ModelSpec> pruned = edits.layers().map(layers -> layers.apply(model.spec()));
         if (edits.averages()) {
-            if (edits.tokens().isPresent()) {
-                NewTokens.read(edits.tokens().get(), tokenizer(), model, note -> {});
+            if (edits.addsTokens()) {
+                NewTokens.read(edits, tokenizer(), model, note -> {});
             }
             average(edits, base);
         }
@@ -62,9 +62,9 @@ final class ExportedModel implements Closeable {
                     + pruned.get().layers() + " of " + model.spec().layers());
             model = model.derive(pruned.get(), layers.apply(model.spec(), model.source()), model.provenance());
         }
-        if (edits.tokens().isPresent()) {
+        if (edits.addsTokens()) {
             // A mean may have the tokenizer files of another part.
-            NewTokens tokens = NewTokens.read(edits.tokens().get(), tokenizer(), model, log);
+            NewTokens tokens = NewTokens.read(edits, tokenizer(), model, log);
             Path extended = scratchFolder();
             model = tokens.addTo(model, extended);
             conventions = conventions.withTokenizer(extended, model.spec());

@@ -10,14 +10,16 @@ import org.steelworks.checkpoint.edit.LayerSelection;
  *
  * @param averageWith further models for the mean
  * @param tokens a file with one new token on each line
+ * @param specialTokens such a file of special tokens
  */
 public record ModelEdits(
         Optional<LastCheckpoints> averageLast,
         List<Path> averageWith,
         Optional<LayerSelection> layers,
-        Optional<Path> tokens) {
+        Optional<Path> tokens,
+        Optional<Path> specialTokens) {
     public static final ModelEdits NONE =
-            new ModelEdits(Optional.empty(), List.of(), Optional.empty(), Optional.empty());
+            new ModelEdits(Optional.empty(), List.of(), Optional.empty(), Optional.empty(), Optional.empty());
 
     /**
      * The exported step and the checkpoints before it.
@@ -33,5 +35,9 @@ public record ModelEdits(
 
     boolean averages() {
         return averageLast.isPresent() || !averageWith.isEmpty();
+    }
+
+    boolean addsTokens() {
+        return tokens.isPresent() || specialTokens.isPresent();
     }
 }

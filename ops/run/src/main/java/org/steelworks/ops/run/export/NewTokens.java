@@ -3,17 +3,14 @@ package org.steelworks.ops.run.export;
 import static org.steelworks.text.tokens.TokenizerDifference.quoted;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.steelworks.checkpoint.edit.ExtendedRows;
@@ -25,11 +22,11 @@ import org.steelworks.text.tokens.Tokenizer;
 import org.steelworks.text.tokens.TokenizerDifference;
 import org.steelworks.text.tokens.TokenizerExtension;
 
-/** The tokens of {@code --add-tokens}, with the pieces that each had before. Blocks on disk I/O. Not thread-safe. */
+/**
+ * The tokens of {@code --add-tokens} and {@code --add-special-tokens}, with the pieces that each had before. Blocks on
+ * disk I/O. Not thread-safe.
+ */
 final class NewTokens {
-    /** Far more than the text of the largest vocabularies. */
-    private static final int MAX_BYTES = 16 << 20;
-
     private static final int MAX_EXAMPLES = 3;
 
     private final Path original;
@@ -47,82 +44,91 @@ final class NewTokens {
     }
 
     /**
-     * Reads a token from each line that is not blank. Lines that repeat an earlier one, or that are tokens already, are
-     * skipped with a warning.
+     * Reads the ordinary tokens, and then the special ones. Lines that repeat an earlier one, or that are tokens
+     * already, are skipped with a warning.
      *
      * @param tokenizer the model's tokenizer folder, or null if none was found
      * @throws IllegalArgumentException if a line cannot be a token, or if none is new
      */
-    static NewTokens read(Path file, Path tokenizer, ModelFolder model, Consumer<String> log) throws IOException {
-        List<String> lines = lines(file);
+    static NewTokens read(ModelEdits edits, Path tokenizer, ModelFolder model, Consumer<String> log)
+            throws IOException {
+        List<TokenListFile> files = new ArrayList<>();
+        if (edits.tokens().isPresent()) {
+            files.add(TokenListFile.read(edits.tokens().get(), false));
+        }
+        if (edits.specialTokens().isPresent()) {
+            files.add(TokenListFile.read(edits.specialTokens().get(), true));
+        }
         if (tokenizer == null) {
-            throw new NoSuchFileException("--add-tokens needs a tokenizer, and none was found for " + model.name()
-                    + ": give one with --tokenizer");
+            throw new NoSuchFileException(files.get(0).option() + " needs a tokenizer, and none was found for "
+                    + model.name() + ": give one with --tokenizer");
         }
         NewTokens tokens = new NewTokens(tokenizer, log);
-        List<String> skipped = new ArrayList<>();
         try (Tokenizer before = Tokenizer.open(tokenizer)) {
-            SpecialTokenMatcher special =
-                    new SpecialTokenMatcher(before.specialTokens().byText().keySet());
-            for (int index = 0; index < lines.size(); index++) {
-                String text = lines.get(index);
-                if (text.isBlank()) {
-                    continue;
-                }
-                int[] ids = before.encode(text);
-                if (tokens.extension.has(text)
-                        || (ids.length == 1 && before.decode(ids, false).equals(text))) {
-                    skipped.add(text);
-                    continue;
-                }
-                String where = file + ", line " + (index + 1) + ": " + quoted(text);
-                Optional<String> inside = special.firstIn(text);
-                if (inside.isPresent()) {
-                    throw new IllegalArgumentException(where + " contains the special token " + quoted(inside.get())
-                            + ", and would replace it in prompts: remove the line");
-                }
-                if (ids.length == 0
-                        || Arrays.stream(ids).anyMatch(id -> id >= model.spec().vocabSize())) {
-                    throw new IllegalArgumentException(
-                            where + " has no pieces whose rows could be averaged: remove the line");
-                }
-                tokens.extension.add(text);
-                tokens.texts.add(text);
-                tokens.pieces.add(ids);
+            for (TokenListFile file : files) {
+                Set<String> special =
+                        new HashSet<>(before.specialTokens().byText().keySet());
+                files.stream()
+                        .filter(other -> other.special() && !file.special())
+                        .flatMap(other -> other.lines().stream())
+                        .filter(line -> !tokens.isKnown(line.text(), before))
+                        .forEach(line -> special.add(line.text()));
+                tokens.add(
+                        file,
+                        before,
+                        new SpecialTokenMatcher(special),
+                        model.spec().vocabSize());
             }
-        }
-        if (tokens.texts.isEmpty()) {
-            throw new IllegalArgumentException(file + " has no new token"
-                    + (skipped.isEmpty() ? "" : ", because the tokenizer already has " + examples(skipped))
-                    + ": write one on each line, or leave out --add-tokens");
-        }
-        if (!skipped.isEmpty()) {
-            log.accept("warning: skipped lines of " + file + " that are repeated or already in the vocabulary: "
-                    + examples(skipped));
         }
         return tokens;
     }
 
-    private static List<String> lines(Path file) throws IOException {
-        if (!Files.exists(file) || Files.isDirectory(file)) {
-            throw new NoSuchFileException(
-                    "--add-tokens " + file + ": there is no such file; give a text file with one token on each line");
-        }
-        try (InputStream in = Files.newInputStream(file)) {
-            byte[] bytes = in.readNBytes(MAX_BYTES + 1);
-            if (bytes.length > MAX_BYTES) {
-                throw new IllegalArgumentException(file + " is larger than " + (MAX_BYTES >> 20)
-                        + " MiB: give a file with one token on each line");
+    private boolean isKnown(String text, Tokenizer before) {
+        int[] ids = before.encode(text);
+        return extension.has(text)
+                || (ids.length == 1 && before.decode(ids, false).equals(text));
+    }
+
+    /** @param special the tokens that no line may contain */
+    private void add(TokenListFile file, Tokenizer before, SpecialTokenMatcher special, int rows) {
+        int earlier = texts.size();
+        List<String> skipped = new ArrayList<>();
+        for (TokenListFile.Line line : file.lines()) {
+            String text = line.text();
+            if (isKnown(text, before)) {
+                skipped.add(text);
+                continue;
             }
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes))
-                    .toString()
-                    .replaceFirst("^\uFEFF", "")
-                    .lines()
-                    .toList();
-        } catch (CharacterCodingException e) {
-            throw new IllegalArgumentException(file + " is not UTF-8 text: save it in that encoding", e);
+            Optional<String> inside = special.firstIn(text);
+            if (inside.isPresent()) {
+                throw new IllegalArgumentException(file.describe(line) + " contains the special token "
+                        + quoted(inside.get()) + ", and would replace it in prompts: remove the line");
+            }
+            int[] ids = before.encode(text);
+            if (ids.length == 0 || Arrays.stream(ids).anyMatch(id -> id >= rows)) {
+                throw new IllegalArgumentException(
+                        file.describe(line) + " has no pieces whose rows could be averaged: remove the line");
+            }
+            extension.add(text, file.special());
+            texts.add(text);
+            pieces.add(ids);
+        }
+        List<String> added = texts.subList(earlier, texts.size());
+        if (added.isEmpty()) {
+            throw new IllegalArgumentException(file.path() + " has no new token"
+                    + (skipped.isEmpty() ? "" : ", because the tokenizer already has " + examples(skipped))
+                    + ": write one on each line, or leave out " + file.option());
+        }
+        if (!skipped.isEmpty()) {
+            log.accept("warning: skipped lines of " + file.path() + " that are repeated or already in the vocabulary: "
+                    + examples(skipped) + (file.special() ? ". A token that is not special stays so" : ""));
+        }
+        List<String> spaced =
+                added.stream().filter(TokenListFile::endsWithSpace).toList();
+        if (!spaced.isEmpty()) {
+            log.accept("warning: lines of " + file.path() + " have trailing spaces, which belong to their tokens: "
+                    + examples(spaced)
+                    + ". Such a token matches only with its spaces; remove them if that is not meant");
         }
     }
 
