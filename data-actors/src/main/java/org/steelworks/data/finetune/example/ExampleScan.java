@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -13,6 +14,7 @@ import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.FieldMap;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.data.read.input.RowFile;
+import org.steelworks.text.chat.ChatMessage;
 
 /** Reads the usable examples of a recipe without a tokenizer. It skips invalid rows. */
 public final class ExampleScan {
@@ -121,6 +123,24 @@ public final class ExampleScan {
             }
         }
         return pairs;
+    }
+
+    /** How many rows teach an answer with reasoning, and how many teach only answers without. */
+    public record ReasoningCounts(long with, long without) {}
+
+    /** Counts the training and validation rows. Prompts have no answers, and do not count. */
+    public static ReasoningCounts reasoning(ExamplesSpec spec, RunKind kind) throws IOException {
+        List<ExampleFiles> sources = new ArrayList<>(ExampleFiles.train(spec));
+        sources.addAll(ExampleFiles.validation(spec));
+        LongSummaryStatistics rows = new LongSummaryStatistics();
+        scan(spec, kind, sources, example -> {
+            List<ChatMessage> answers = example.learntAnswers();
+            if (!answers.isEmpty()) {
+                rows.accept(answers.stream().anyMatch(ChatMessage::hasReasoning) ? 1 : 0);
+            }
+            return true;
+        });
+        return new ReasoningCounts(rows.getSum(), rows.getCount() - rows.getSum());
     }
 
     private static boolean scan(ExamplesSpec spec, RunKind kind, List<ExampleFiles> sources, Predicate<Example> visitor)

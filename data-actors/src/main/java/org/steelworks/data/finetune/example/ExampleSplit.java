@@ -20,7 +20,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.RunKind;
@@ -42,16 +44,38 @@ import org.steelworks.text.chat.ChatMessage;
  * Copies a user's examples into a shuffled training file and a held-out file, without duplicates. It needs no tokenizer,
  * and keeps only hashes in memory.
  *
- * @param report which files and fields were read, and which rows were left out
+ * @param parts which files and fields were read, and which rows were left out
  * @param train number of training examples
  * @param heldOut number of held-out examples
  */
-public record ExampleSplit(List<String> report, int train, int heldOut) {
+public record ExampleSplit(List<Part> parts, int train, int heldOut) {
     public static final String TRAIN = "train.jsonl";
     public static final String HELD_OUT = "held-out.jsonl";
 
     /** The maximum fraction of invalid rows. A higher fraction suggests that the format was misdetected. */
     public static final double MAX_INVALID_FRACTION = 0.1;
+
+    /**
+     * The report on the training files, or on the user's held-out files.
+     *
+     * @param prefix starts each of its lines
+     */
+    public record Part(String prefix, InputReport input, List<String> notes) {}
+
+    /** The report as lines. A chat template may still omit some of the used fields. */
+    public List<String> report() {
+        return report(UnaryOperator.identity());
+    }
+
+    /** @param correction is applied to each report on fields */
+    public List<String> report(UnaryOperator<InputReport> correction) {
+        return parts.stream()
+                .flatMap(part -> Stream.concat(
+                                correction.apply(part.input()).lines().stream().map(FieldMap::withOptionNames),
+                                part.notes().stream())
+                        .map(part.prefix()::concat))
+                .toList();
+    }
 
     /**
      * A conversation split before its last answer.
@@ -136,7 +160,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             collector.read(ExampleFiles.train(spec));
             collector.requireValidRows(
                     "rows are not valid examples: fix them, or name the columns with --prompt and --answer.");
-            List<String> report = collector.report(layout);
+            List<Part> report = new ArrayList<>(List.of(collector.report("", layout)));
             HoldOutRule.Splits splits = validation.isEmpty()
                     ? HoldOutRule.split(collector.rows.values())
                     : collector.holdOut(
@@ -144,7 +168,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                                     validation, layout.content(), layout.fields(), layout.roles(), layout.answer()),
                             report);
             collector.check(splits);
-            spellings.warning().ifPresent(report::add);
+            spellings.warning().map(ExampleSplit::note).ifPresent(report::add);
             copy(file, splits.train(), folder.resolve(TRAIN));
             copy(file, splits.heldOut(), folder.resolve(HELD_OUT));
             return new ExampleSplit(
@@ -173,6 +197,10 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             return null;
         });
         return found.stream().findFirst();
+    }
+
+    private static Part note(String line) {
+        return new Part("", InputReport.NONE, List.of(line));
     }
 
     private static void copy(FileChannel from, List<HoldOutRule.Row> rows, Path to) throws IOException {
@@ -313,7 +341,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
         }
 
         /** Reads the user's held-out files, and adds their lines to the report. */
-        HoldOutRule.Splits holdOut(DataLayout validation, List<String> report) throws IOException {
+        HoldOutRule.Splits holdOut(DataLayout validation, List<Part> report) throws IOException {
             RowCollector heldOut = new RowCollector(
                     validation.spec().withOnPolicy(spec.onPolicy()),
                     kind,
@@ -326,7 +354,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             if (heldOut.rows.isEmpty()) {
                 throw new IllegalArgumentException("--validation has no examples: add some, or omit the option");
             }
-            heldOut.report(validation).forEach(line -> report.add("--validation: " + line));
+            report.add(heldOut.report("--validation: ", validation));
             HoldOutRule.Splits splits = HoldOutRule.withHeldOut(rows.values(), heldOut.rows.values());
             int shared = rows.size() - splits.train().size();
             if (shared > 0 && splits.distinctPrompts() < HoldOutRule.MIN_EXAMPLES) {
@@ -335,7 +363,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                         + " give separate data, or omit --validation");
             }
             if (shared > 0) {
-                report.add("warning: " + shared + " left out of training: the prompt is also in --validation");
+                report.add(note("warning: " + shared + " left out of training: the prompt is also in --validation"));
             }
             return splits;
         }
@@ -372,13 +400,9 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             }
         }
 
-        List<String> report(DataLayout layout) {
+        Part report(String prefix, DataLayout layout) {
             ExampleCounts counts = tally.counts();
             List<String> lines = new ArrayList<>();
-            for (String line :
-                    counts.input().withoutUnused(layout.roles()::explainsUnused).lines()) {
-                lines.add(FieldMap.withOptionNames(line));
-            }
             if (duplicates > 0) {
                 lines.add(String.format(Locale.ROOT, "%,d left out: duplicate of another row", duplicates));
             }
@@ -387,7 +411,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                 lines.add("warning: " + counts.invalidCount() + " left out: not a valid example. The first: "
                         + firstInvalid);
             }
-            return lines;
+            return new Part(prefix, counts.input().withoutUnused(layout.roles()::explainsUnused), lines);
         }
     }
 }

@@ -5,6 +5,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.steelworks.core.spec.ExamplesSpec;
@@ -22,6 +23,7 @@ final class ExampleStream {
     private final ExamplesSpec spec;
     private final Function<LossScope, Function<RawLine, RowOutcome>> encoderFactory;
     private final int threads;
+    private Optional<String> reasoningAdvice = Optional.empty();
 
     /** Receives each row's outcome on the calling thread. */
     interface OutcomeConsumer {
@@ -38,8 +40,10 @@ final class ExampleStream {
     /** Creates a stream that tokenizes the rows. */
     static ExampleStream encoding(RowsRequest request, Tokenizer tokenizer, int threads) throws IOException {
         ChatEncoder chat = ChatEncoders.of(request, tokenizer);
-        return new ExampleStream(
+        ExampleStream stream = new ExampleStream(
                 request.examples(), learn -> new ExampleEncoder(request, tokenizer, chat, learn)::outcome, threads);
+        stream.reasoningAdvice = Optional.of(ThinkingRule.omissionAdvice(request.template()));
+        return stream;
     }
 
     /** @param tally counts each row before {@code consumer} receives it, and gets the notes about what is skipped */
@@ -53,6 +57,7 @@ final class ExampleStream {
                 encoderFactory.apply(files.source().learn());
         String name = files.name();
         files.notes().forEach(tally::note);
+        reasoningAdvice.ifPresent(tally::explainOmittedReasoning);
         try (OrderedTasks<List<RowOutcome>> tasks = new OrderedTasks<>("examples", threads)) {
             for (Path path : files.paths()) {
                 progress.onFileStart(path);

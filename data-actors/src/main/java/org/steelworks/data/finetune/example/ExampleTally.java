@@ -47,6 +47,10 @@ final class ExampleTally {
         input.addNote(sentence);
     }
 
+    void explainOmittedReasoning(String advice) {
+        input.explainOmittedReasoning(advice);
+    }
+
     private void format(String sourceName, ExampleFormat format) {
         formats.merge(sourceName + ", " + format.key(), 1L, Long::sum);
     }

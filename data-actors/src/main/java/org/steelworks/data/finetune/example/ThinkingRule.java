@@ -1,9 +1,12 @@
 package org.steelworks.data.finetune.example;
 
 import com.fasterxml.jackson.databind.node.BooleanNode;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.steelworks.core.spec.Thinking;
+import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ModelTemplate;
 import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.chat.template.value.RefusedConversation;
@@ -69,6 +72,54 @@ public final class ThinkingRule {
                         SET_DEFAULT_FORMAT.formatted(THINKING_VARIABLE, thinking == Thinking.ON) + text,
                         template.tokens()))
                 .orElse(template);
+    }
+
+    /**
+     * Returns the mode in which a template prompts by default. It is {@code AUTO} if the template cannot change its mode,
+     * or leaves it to the model: those of many models that never think also mention the tags.
+     */
+    public static Thinking defaultMode(ChatTemplateText template) throws InvalidTokenizer {
+        try {
+            if (withThinkingVariable(template).isEmpty()) {
+                return Thinking.AUTO;
+            }
+            String prompt = prompt(template);
+            if (!prompt.equals(prompt(apply(template, Thinking.ON, THINKING_VARIABLE)))) {
+                return Thinking.OFF;
+            }
+            ModelTemplate parsed = ModelTemplate.of(template.text(), template.tokens());
+            boolean asksToThink = dependsOn(parsed, THINKING_VARIABLE)
+                    || dependsOn(parsed, ALTERNATE_THINKING_VARIABLE)
+                    || ReasoningTags.ALL.stream().anyMatch(prompt::contains);
+            return asksToThink ? Thinking.ON : Thinking.AUTO;
+        } catch (UnknownConstruct | RefusedConversation e) {
+            // The encoder rejects such a template, and names the cause.
+            return Thinking.AUTO;
+        }
+    }
+
+    /** Whether the prompt ends with a closed reasoning block, after which no reasoning can be learnt. */
+    public static boolean closesReasoning(ChatTemplateText template) {
+        String end = ModelTemplate.of(template.text(), template.tokens())
+                .generationPrompt()
+                .stripTrailing();
+        return Stream.of(ReasoningTags.values()).anyMatch(tags -> end.endsWith(tags.close()));
+    }
+
+    /** Says why a template omits an example's reasoning, and what to do. */
+    static String omissionAdvice(ChatTemplateText template) throws InvalidTokenizer {
+        if (!closesReasoning(template)) {
+            return "The chat template omits the reasoning of earlier answers that are only context";
+        }
+        return defaultMode(template) == Thinking.OFF
+                ? "Thinking is off, so the chat template omits the reasoning. To learn it, set data.thinking to on"
+                : "The chat template always closes the reasoning block. To learn reasoning, choose another data.template";
+    }
+
+    private static String prompt(ChatTemplateText template) {
+        return ModelTemplate.of(template.text(), template.tokens())
+                .render(List.of(new ChatMessage("user", "One?")), true, ModelTemplate.FIXED_DATE)
+                .toString();
     }
 
     /** Returns Jinja text that honors {@code enable_thinking}, or empty if the template does not support thinking. */

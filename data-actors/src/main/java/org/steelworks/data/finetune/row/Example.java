@@ -2,6 +2,7 @@ package org.steelworks.data.finetune.row;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ParsedConversation;
 
@@ -15,6 +16,11 @@ public sealed interface Example {
     ParsedConversation conversation();
 
     ExampleFormat format();
+
+    /** The answers that have a loss. */
+    default List<ChatMessage> learntAnswers() {
+        return List.of();
+    }
 
     /** Whether the row's KTO-style label marks its answer as undesirable. */
     default boolean undesirable() {
@@ -35,11 +41,28 @@ public sealed interface Example {
             int leadingAnswers,
             int droppedTrailingMessages,
             boolean undesirable)
-            implements Example {}
+            implements Example {
+        @Override
+        public List<ChatMessage> learntAnswers() {
+            List<ChatMessage> answers = conversation.messages().stream()
+                    .filter(ExampleReader::isAnswer)
+                    .skip(leadingAnswers)
+                    .toList();
+            return IntStream.range(0, answers.size())
+                    .filter(lossFlags::get)
+                    .mapToObj(answers::get)
+                    .toList();
+        }
+    }
 
     /** A preference pair: a prompt with a chosen and a rejected answer. */
     record Pair(ParsedConversation conversation, ExampleFormat format, ChatMessage chosen, ChatMessage rejected)
-            implements Example {}
+            implements Example {
+        @Override
+        public List<ChatMessage> learntAnswers() {
+            return List.of(chosen, rejected);
+        }
+    }
 
     /**
      * A prompt for reinforcement learning.

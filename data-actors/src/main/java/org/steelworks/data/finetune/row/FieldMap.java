@@ -73,6 +73,7 @@ public final class FieldMap {
     public static String withOptionNames(String message) {
         return message.replaceFirst("; data\\.fields[^;]*$", "; name other fields with --prompt and --answer")
                 .replace("data.fields maps a field to a role", "--prompt and --answer name the columns")
+                .replace("set data.thinking to on", "give --thinking on")
                 .replace(FieldRole.SECTION, "--");
     }
 

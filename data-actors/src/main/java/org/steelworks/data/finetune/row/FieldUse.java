@@ -6,5 +6,10 @@ package org.steelworks.data.finetune.row;
  * @param field its path without list indexes, such as {@code messages[].name}
  * @param use null if the field was not used
  * @param example an excerpt of the value if it was not used, the cause of an {@link Use#UNREAD_CALL}, otherwise empty
+ * @param omittedAs the use that the chat template denied the field, or null
  */
-public record FieldUse(String field, Use use, String example) {}
+public record FieldUse(String field, Use use, String example, Use omittedAs) {
+    FieldUse(String field, Use use, String example) {
+        this(field, use, example, null);
+    }
+}

@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -34,8 +35,9 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
      * @param use null if the field was not used
      * @param rows the number of rows that have the field with this use
      * @param example the first row's {@link FieldUse#example}
+     * @param omission why the chat template omits the field and what to do, or null if it does not
      */
-    public record Field(String source, String name, String use, long rows, String example) {}
+    public record Field(String source, String name, String use, long rows, String example, String omission) {}
 
     public InputReport {
         files = List.copyOf(files);
@@ -59,6 +61,42 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
                         .toList());
     }
 
+    /**
+     * Corrects a report that was made without a recipe and its chat template. A use that they deny is left out.
+     *
+     * @param encoded the report on a sample of the rows, with the recipe
+     * @param omitsReasoning whether the template omits all reasoning, including that of rows outside the sample
+     */
+    public InputReport correctedBy(InputReport encoded, boolean omitsReasoning) {
+        List<Field> corrected = new ArrayList<>();
+        for (Field field : fields) {
+            List<Field> found = encoded.fields.stream()
+                    .filter(other -> other.name().equals(field.name()))
+                    .toList();
+            boolean isDenied = found.stream().anyMatch(other -> other.use() == null)
+                    || (omitsReasoning && Use.REASONING.description().equals(field.use()));
+            if (found.stream().anyMatch(other -> other.omission() == null && Objects.equals(other.use(), field.use()))
+                    || (!isDenied && (field.use() != null || found.isEmpty()))) {
+                corrected.add(field);
+            } else if (!isDenied) {
+                // The recipe maps this field.
+                corrected.add(
+                        new Field(field.source(), field.name(), found.get(0).use(), field.rows(), "", null));
+            }
+        }
+        return new InputReport(files, moreFiles, notes, corrected);
+    }
+
+    /** The warnings about the fields that the chat template omits, under one name for all rows. */
+    public List<String> omissionLines(String source) {
+        List<String> lines = new ArrayList<>();
+        addUnused(
+                source,
+                fields.stream().filter(field -> field.omission() != null).toList(),
+                lines);
+        return lines.stream().map(InputReport::escapeControlCharacters).toList();
+    }
+
     /** The report as lines without control characters. */
     public List<String> lines() {
         List<String> lines = new ArrayList<>();
@@ -74,8 +112,6 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
     }
 
     private static void addFields(String source, List<Field> fields, List<String> lines) {
-        List<Field> unused =
-                fields.stream().filter(field -> field.use() == null).toList();
         lines.add(fields.stream()
                 .filter(field -> field.use() != null && !isUnreadCall(field))
                 .map(field -> field.name() + " as " + field.use() + " (" + rows(field.rows()) + ")")
@@ -86,14 +122,23 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
                         + " has a <tool_call> that stays text in "
                         + rows(field.rows()) + ", and may not be in the model's format of tool calls. In the first, "
                         + field.example() + ". Define each tool in tools, and write its calls in tool_calls"));
-        if (!unused.isEmpty()) {
+        addUnused(source, fields, lines);
+    }
+
+    private static void addUnused(String source, List<Field> fields, List<String> lines) {
+        Map<String, List<Field>> byAdvice = fields.stream()
+                .filter(field -> field.use() == null)
+                .collect(Collectors.groupingBy(
+                        field -> field.omission() == null ? "data.fields maps a field to a role" : field.omission(),
+                        LinkedHashMap::new,
+                        Collectors.toList()));
+        byAdvice.forEach((advice, unused) -> {
             lines.add(unused.stream()
                     .map(Field::name)
-                    .collect(Collectors.joining(
-                            ", ", "warning: " + source + ": not used: ", ". data.fields maps a field to a role")));
+                    .collect(Collectors.joining(", ", "warning: " + source + ": not used: ", ". " + advice)));
             unused.forEach(field -> lines.add(
                     "  " + field.name() + ": " + rows(field.rows()) + ", such as \"" + field.example() + "\""));
-        }
+        });
     }
 
     private static boolean isUnreadCall(Field field) {

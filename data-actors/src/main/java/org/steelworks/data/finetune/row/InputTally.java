@@ -20,7 +20,9 @@ public final class InputTally {
 
     private static final int MAX_NAME_LENGTH = 100;
 
-    private record Key(String source, String name, Use use) {}
+    private static final String TEMPLATE_ADVICE = "The chat template has no place for this";
+
+    private record Key(String source, String name, Use use, Use omittedAs) {}
 
     private static final class Count {
         private final String example;
@@ -36,6 +38,7 @@ public final class InputTally {
     private final Map<Key, Count> fields = new LinkedHashMap<>();
     private long moreFiles;
     private Path currentFile;
+    private String reasoningAdvice = TEMPLATE_ADVICE;
 
     /**
      * Counts a row.
@@ -62,14 +65,14 @@ public final class InputTally {
     private Key key(String source, FieldUse use) {
         String name =
                 use.field().length() > MAX_NAME_LENGTH ? use.field().substring(0, MAX_NAME_LENGTH) + "…" : use.field();
-        Key key = new Key(source, name, use.use());
+        Key key = new Key(source, name, use.use(), use.omittedAs());
         if (fields.size() < MAX_FIELDS || fields.containsKey(key)) {
             return key;
         }
-        Key column = new Key(source, name.replaceFirst("(?s)\\..*", ".*"), use.use());
+        Key column = new Key(source, name.replaceFirst("(?s)\\..*", ".*"), use.use(), use.omittedAs());
         return fields.size() < 2 * MAX_FIELDS || fields.containsKey(column)
                 ? column
-                : new Key(source, "(other fields)", use.use());
+                : new Key(source, "(other fields)", use.use(), use.omittedAs());
     }
 
     /** Adds a sentence about files or parts of files that are skipped. A repeated sentence counts once. */
@@ -81,6 +84,18 @@ public final class InputTally {
         }
     }
 
+    /** Sets the sentence that explains why the chat template omits reasoning. */
+    public void explainOmittedReasoning(String advice) {
+        reasoningAdvice = advice;
+    }
+
+    private String omission(Use use) {
+        if (use == null) {
+            return null;
+        }
+        return use == Use.REASONING ? reasoningAdvice : TEMPLATE_ADVICE;
+    }
+
     public InputReport report() {
         List<InputReport.File> fileReports = new ArrayList<>();
         files.forEach((path, rows) -> fileReports.add(new InputReport.File(path.toString(), rows)));
@@ -90,7 +105,8 @@ public final class InputTally {
                 key.name(),
                 key.use() == null ? null : key.use().description(),
                 count.rows,
-                count.example)));
+                count.example,
+                omission(key.omittedAs()))));
         return new InputReport(fileReports, moreFiles, List.copyOf(notes), fieldReports);
     }
 }

@@ -272,8 +272,8 @@ public final class RowValue {
         if (!reasoning.isEmpty() && !isRendered.test(Use.REASONING, reasoning)) {
             String field = path(false) + " (its reasoning)";
             fieldUses.putIfAbsent(
-                    new FieldUse(field, null, ""),
-                    new FieldUse(field, null, of(TextNode.valueOf(reasoning)).excerpt()));
+                    new FieldUse(field, null, "", Use.REASONING),
+                    new FieldUse(field, null, of(TextNode.valueOf(reasoning)).excerpt(), Use.REASONING));
         }
     }
 
@@ -291,8 +291,11 @@ public final class RowValue {
         } else if (use == null && node.isContainerNode()) {
             children().forEach(child -> child.collect(isRendered, fieldUses));
         } else {
+            // The recipe, and not the template, decides whether a loss flag counts.
+            Use omittedAs = use == Use.LOSS ? null : use;
             fieldUses.computeIfAbsent(
-                    new FieldUse(path(false), null, ""), unused -> new FieldUse(unused.field(), null, excerpt()));
+                    new FieldUse(path(false), null, "", omittedAs),
+                    unused -> new FieldUse(unused.field(), null, excerpt(), omittedAs));
         }
     }
 }

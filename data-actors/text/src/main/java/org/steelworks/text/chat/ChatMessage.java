@@ -1,6 +1,7 @@
 package org.steelworks.text.chat;
 
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * One turn of a conversation.
@@ -41,6 +42,17 @@ public record ChatMessage(
     /** The same message with other reasoning. */
     public ChatMessage withReasoning(String text) {
         return new ChatMessage(role, content, calls, text, callId, name);
+    }
+
+    /** Whether the answer has reasoning, in its field or in a block at the start of its text. An empty block is none. */
+    public boolean hasReasoning() {
+        return !reasoning.isEmpty()
+                || Stream.of(ReasoningTags.values()).anyMatch(tags -> {
+                    boolean lacksOpeningTag = content.contains(tags.close()) && !content.contains(tags.open());
+                    return !Reasoning.split(content, lacksOpeningTag, tags)
+                            .text()
+                            .isEmpty();
+                });
     }
 
     /** The same message with its reasoning as a block at the start of its text. */

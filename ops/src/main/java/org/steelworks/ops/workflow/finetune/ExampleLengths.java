@@ -10,6 +10,7 @@ import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.example.ExampleCounts;
 import org.steelworks.data.finetune.example.ExamplePreview;
 import org.steelworks.data.finetune.example.RowsRequest;
 import org.steelworks.data.finetune.example.SftTokenCounts;
@@ -24,9 +25,14 @@ import org.steelworks.text.tokens.Tokenizer;
  * @param meanTargetTokens the mean number of tokens that count in the loss
  * @param sharedPrefix the number of leading tokens that SFT computes once per micro-batch
  * @param firstExample the text of the first example with its loss marked; a preference pair has two
+ * @param counts the rows, and the use of their fields with the chat template
  */
 record ExampleLengths(
-        List<Integer> sortedLengths, double meanTargetTokens, int sharedPrefix, List<String> firstExample) {
+        List<Integer> sortedLengths,
+        double meanTargetTokens,
+        int sharedPrefix,
+        List<String> firstExample,
+        ExampleCounts counts) {
     private static final int UNLIMITED = 1 << 28;
 
     /** @throws IllegalArgumentException if training would refuse the examples */
@@ -46,8 +52,9 @@ record ExampleLengths(
         List<String> first = new ArrayList<>();
         SftTokenCounts counts = new SftTokenCounts();
         ExamplePreview view = new ExamplePreview(request);
+        ExampleCounts rows;
         try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
-            view.forEach(tokenizer, example -> {
+            rows = view.forEach(tokenizer, example -> {
                 if (first.isEmpty()) {
                     example.rows().forEach(row -> first.add(ExamplePreview.withLossMarkers(tokenizer, row)));
                 }
@@ -69,7 +76,7 @@ record ExampleLengths(
                                     : view.rejectionReason()));
         }
         Collections.sort(lengths);
-        return new ExampleLengths(lengths, answers.getAverage(), counts.sharedPrefix(), first);
+        return new ExampleLengths(lengths, answers.getAverage(), counts.sharedPrefix(), first, rows);
     }
 
     /** Returns the request that encodes examples as a run does, but at any length. */
