@@ -268,6 +268,11 @@ public final class Tokenizer implements AutoCloseable {
         return identity.special();
     }
 
+    /** The special and added tokens that {@link #openWithoutListedTokens} finds. */
+    public SpecialTokens earlierSpecialTokens() {
+        return earlier.orElse(identity).special();
+    }
+
     /**
      * Reads the chat template from the tokenizer's folder, if there is one.
      *

@@ -36,6 +36,7 @@ public final class CompletionScorer implements RewardFunction {
     private final RewardProgram program;
 
     private Tokenizer tokenizer;
+    private Tokenizer earlierTokenizer;
 
     /** @param folder the folder of the run's tokenizer */
     CompletionScorer(ObjectiveSpec.Grpo settings, Path folder) {
@@ -67,6 +68,21 @@ public final class CompletionScorer implements RewardFunction {
         return tokenizer;
     }
 
+    /** Returns the tokenizer as the release that stored a row read it. */
+    private Tokenizer tokenizer(RewardRow row) {
+        if (row.knowsListedTokens()) {
+            return tokenizer();
+        }
+        if (earlierTokenizer == null) {
+            try {
+                earlierTokenizer = Tokenizer.openWithoutListedTokens(folder);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+        return earlierTokenizer;
+    }
+
     @Override
     public List<ScoredAnswer> score(int[] prompt, String json, List<Answer> completions, Runnable heartbeat) {
         RewardRow row = RewardRow.of(json);
@@ -76,8 +92,8 @@ public final class CompletionScorer implements RewardFunction {
                     heartbeat.run();
                     String text = row.hasCurrentScoring()
                             ? TextGenerator.text(
-                                    tokenizer(), completion.ids(), completion.hasStopToken() && row.dropsEndToken())
-                            : tokenizer().decode(completion.ids(), true);
+                                    tokenizer(row), completion.ids(), completion.hasStopToken() && row.dropsEndToken())
+                            : tokenizer(row).decode(completion.ids(), true);
                     return program == null
                             ? scoreWithRule(row, completion, text, ruleInput(row, prompt, completion, text))
                             : scoreWithProgram(row, promptText, completion, text, heartbeat);
@@ -107,19 +123,19 @@ public final class CompletionScorer implements RewardFunction {
         String answer = row.hasCurrentScoring()
                 ? FinalAnswer.of(
                         FinalAnswer.withOpeningTag(text, opensReasoning(prompt)),
-                        tokenizer().reasoningTags())
+                        tokenizer(row).reasoningTags())
                 : text;
         if (!includesPrompt) {
             return answer;
         }
         return answer.equals(text)
-                ? decodeFullSequence(prompt, completion)
-                : tokenizer().decode(prompt, false) + answer;
+                ? decodeFullSequence(row, prompt, completion)
+                : tokenizer(row).decode(prompt, false) + answer;
     }
 
     /** Decodes prompt and completion with their special tokens, which is the input of Steel-LLM's reward rules. */
-    private String decodeFullSequence(int[] prompt, Answer completion) {
-        return tokenizer()
+    private String decodeFullSequence(RewardRow row, int[] prompt, Answer completion) {
+        return tokenizer(row)
                 .decode(
                         IntStream.concat(IntStream.of(prompt), IntStream.of(completion.ids()))
                                 .toArray(),
@@ -174,6 +190,9 @@ public final class CompletionScorer implements RewardFunction {
 
     @Override
     public void close() {
+        if (earlierTokenizer != null) {
+            earlierTokenizer.close();
+        }
         if (tokenizer != null) {
             tokenizer.close();
         }

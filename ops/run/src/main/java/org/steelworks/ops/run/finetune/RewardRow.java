@@ -35,7 +35,7 @@ record RewardRow(ObjectNode fields) {
      */
     private static final String SCORING = "steelworks_scoring";
 
-    /** Rows before version 3 keep an end token that is not special in the answer's text. */
+    /** Rows before version 3 keep an end token that is not special in the answer's text, and ignore listed tokens. */
     private static final int SCORING_VERSION = 3;
 
     /** Returns a copy of a row that was just read, with the current scoring. */
@@ -49,6 +49,11 @@ record RewardRow(ObjectNode fields) {
 
     boolean hasCurrentScoring() {
         return fields.has(SCORING);
+    }
+
+    /** Whether the tokens that only {@code tokenizer_config.json} lists are decoded. */
+    boolean knowsListedTokens() {
+        return fields.path(SCORING).asInt() >= SCORING_VERSION;
     }
 
     boolean dropsEndToken() {

@@ -42,9 +42,9 @@ public final class RolloutEnds {
     /** Stored runs depend on this rule, so it must not change. */
     static Set<Integer> implied(Path folder, Tokenizer opened) throws IOException {
         Set<Integer> ends = new LinkedHashSet<>();
-        Map<String, Integer> special = opened.specialTokens().byText();
+        Map<String, Integer> special = opened.earlierSpecialTokens().byText();
         Optional.ofNullable(special.get(ChatTemplate.END)).ifPresent(ends::add);
-        opened.specialTokens().eos().ifPresent(ends::add);
+        opened.earlierSpecialTokens().eos().ifPresent(ends::add);
         InferenceDefaults.endToken(folder).map(special::get).ifPresent(ends::add);
         return ends;
     }

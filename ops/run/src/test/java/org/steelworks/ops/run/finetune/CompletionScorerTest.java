@@ -19,6 +19,8 @@ import org.steelworks.core.reward.RewardFunction.Verdict;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.data.finetune.example.AnswerKeyRule;
 import org.steelworks.ops.testkit.TinyModel;
+import org.steelworks.text.tokens.TestTokenizerDefinitions;
+import org.steelworks.text.tokens.TinyTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
 class CompletionScorerTest {
@@ -86,6 +88,35 @@ class CompletionScorerTest {
             assertThat(scorer.score(ids, stored, answers, CompletionScorerTest::noOp))
                     .extracting(RewardFunction.ScoredAnswer::reward)
                     .containsExactly(0.0, 0.0);
+        }
+    }
+
+    @Test
+    void shouldDecodeListedTokensUnlessAnEarlierReleaseStoredTheRow() throws IOException {
+        ObjectNode definition = TestTokenizerDefinitions.tiny();
+        definition.withArrayProperty("added_tokens").remove(2);
+        Files.writeString(
+                TestTokenizerDefinitions.write(definition, dir).resolve("tokenizer_config.json"),
+                """
+                {"eos_token": "<|endoftext|>",
+                 "added_tokens_decoder": {"261": {"content": "<|im_end|>", "special": true}, "262": {"content": "00"}}}
+                """);
+        String current = RewardRow.current(RewardRow.of("{\"answer\": 7}").fields())
+                .fields()
+                .toString();
+        String stored = "{\"answer\": 7, \"steelworks_scoring\": 2}";
+        int[] prompt = {'a'};
+        List<RewardFunction.Answer> answer = List.of(new RewardFunction.Answer(new int[] {'7', 262}, false));
+        try (CompletionScorer scorer = new CompletionScorer(settings("gsm8k", List.of(), false), dir)) {
+            assertThat(scorer.score(prompt, current, answer, CompletionScorerTest::noOp)
+                            .get(0)
+                            .text())
+                    .isEqualTo("700");
+            assertThat(scorer.score(prompt, stored, answer, CompletionScorerTest::noOp)
+                            .get(0)
+                            .text())
+                    .isEqualTo("7");
+            assertThat(scorer.stopTokens()).containsExactly(TinyTokenizer.PAD);
         }
     }
 
