@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import org.steelworks.core.example.MarkedToken;
@@ -29,6 +30,7 @@ import org.steelworks.text.chat.sample.UnlearnableAnswer;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 import org.steelworks.text.tokens.Tokenizer;
+import org.steelworks.text.tokens.TokenizerDifference;
 
 /** Encodes input rows as tokens with a loss mask. Thread-safe. */
 final class ExampleEncoder {
@@ -45,6 +47,7 @@ final class ExampleEncoder {
     private final AnswerKeyRule answers;
     private final LossScope lossScope;
     private final int maxTokens;
+    private final int vocabSize;
     private final OverlengthPolicy overlengthPolicy;
     private final boolean needsAnswer;
     private final boolean takesBarePrompts;
@@ -78,6 +81,7 @@ final class ExampleEncoder {
         this.chatEncoder = chatEncoder;
         this.answers = request.referenceAnswerRule();
         this.lossScope = lossScope;
+        this.vocabSize = request.vocabSize();
         this.maxTokens = kind.readsPromptsOnly() ? request.objective().grpo().promptTokens() : request.sequenceLength();
         this.overlengthPolicy = request.examples().tooLong();
         this.takesBarePrompts = request.examples().takesBarePrompts();
@@ -90,7 +94,10 @@ final class ExampleEncoder {
 
     RowOutcome outcome(RawLine line) {
         try {
-            return reader.read(line, (example, value) -> outcome(line, example, value));
+            RowOutcome outcome = reader.read(line, (example, value) -> outcome(line, example, value));
+            return outcome instanceof RowOutcome.Used used && tokenizer.largestId() >= vocabSize
+                    ? checkEmbeddings(line, used)
+                    : outcome;
         } catch (UnlearnableAnswer e) {
             return new RowOutcome.Invalid(
                     line.number(),
@@ -109,6 +116,29 @@ final class ExampleEncoder {
                     "a conversation that it takes, or another data.template",
                     RecordParser.excerpt(line));
         }
+    }
+
+    /** A tokenizer may end with tokens that the model lacks ({@link Tokenizer#largestTextId}). */
+    private RowOutcome checkEmbeddings(RawLine line, RowOutcome.Used used) {
+        OptionalInt lacking = used.samples().stream()
+                .flatMap(List::stream)
+                .flatMapToInt(Arrays::stream)
+                .map(MarkedToken::id)
+                .filter(id -> id >= vocabSize)
+                .findFirst();
+        if (lacking.isEmpty()) {
+            return used;
+        }
+        return new RowOutcome.Invalid(
+                line.number(),
+                "token without an embedding",
+                "",
+                "the row or the chat template has the token "
+                        + TokenizerDifference.quoted(tokenizer.decode(new int[] {lacking.getAsInt()}, false))
+                        + " with the id " + lacking.getAsInt() + ", but the model has vocab_size " + vocabSize
+                        + "; resize its embeddings, or remove the token from the text or from tokenizer_config.json",
+                "",
+                RecordParser.excerpt(line));
     }
 
     private RowOutcome outcome(RawLine line, Example example, RowValue value) {

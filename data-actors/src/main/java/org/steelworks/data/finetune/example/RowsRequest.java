@@ -18,6 +18,7 @@ import org.steelworks.text.tokens.Tokenizer;
  * @param tokenizer the tokenizer's folder
  * @param modelTemplate the starting model's chat template, or null to use the one in the tokenizer's folder, if any
  * @param referenceAnswerRule validates reference answers for the run's reward
+ * @param vocabSize the number of ids that the model has an embedding for
  */
 public record RowsRequest(
         ExamplesSpec examples,
@@ -25,15 +26,16 @@ public record RowsRequest(
         int sequenceLength,
         Path tokenizer,
         ChatTemplateText modelTemplate,
-        AnswerKeyRule referenceAnswerRule) {
-    /** Uses the chat template in the tokenizer's folder. */
+        AnswerKeyRule referenceAnswerRule,
+        int vocabSize) {
+    /** Uses the chat template in the tokenizer's folder, and accepts all its ids. */
     public RowsRequest(
             ExamplesSpec examples,
             ObjectiveSpec objective,
             int sequenceLength,
             Path tokenizer,
             AnswerKeyRule referenceAnswerRule) {
-        this(examples, objective, sequenceLength, tokenizer, null, referenceAnswerRule);
+        this(examples, objective, sequenceLength, tokenizer, null, referenceAnswerRule, Integer.MAX_VALUE);
     }
 
     /**

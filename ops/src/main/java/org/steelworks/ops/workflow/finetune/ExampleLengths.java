@@ -88,7 +88,8 @@ record ExampleLengths(
                 UNLIMITED,
                 limited.tokenizer(),
                 limited.modelTemplate(),
-                limited.referenceAnswerRule());
+                limited.referenceAnswerRule(),
+                limited.vocabSize());
     }
 
     double mean() {

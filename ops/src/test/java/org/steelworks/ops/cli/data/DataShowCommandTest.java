@@ -7,18 +7,22 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.OwnCorpus;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.run.finetune.SubmittedExamples;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.recipe.RunRecipes;
 import org.steelworks.ops.testkit.TinyModel;
+import org.steelworks.text.tokens.TestTokenizerDefinitions;
 
 class DataShowCommandTest {
     @TempDir
@@ -65,6 +69,28 @@ class DataShowCommandTest {
         assertThat(refused.err())
                 .contains("training would reject these examples: " + folder.resolve("rows.jsonl")
                         + ", line 2: the reward gsm8k cannot read the answer of this prompt: 'twelve' is not a number");
+    }
+
+    /** The model has 512 ids, and only the configuration lists those from 262 on. */
+    @ParameterizedTest
+    @ValueSource(strings = {"sft", "dpo", "grpo"})
+    void shouldUseListedTokensAndNameOneBeyondTheEmbedding(String kind) throws IOException {
+        String answers = kind.equals("dpo") ? "\"chosen\": \"1\", \"rejected\": \"2\"}" : "\"answer\": \"1\"}";
+        writeRecipe(kind, "{\"question\": \"<t511>\", " + answers);
+        Path model = TestTokenizerDefinitions.write(TestTokenizerDefinitions.tiny(), folder.resolve("model"));
+        OwnCorpus.edit(model.resolve("tokenizer_config.json"), json -> IntStream.rangeClosed(262, 512)
+                .forEach(id -> json.withObjectProperty("added_tokens_decoder")
+                        .putObject(Integer.toString(id))
+                        .put("content", "<t" + id + ">")));
+
+        assertThat(CliRun.of("data", "show", folder.resolve("recipe.yaml"), "--json")
+                        .out())
+                .contains(",511,");
+
+        Files.writeString(folder.resolve("rows.jsonl"), "{\"question\": \"<t512>\", " + answers);
+        CliRun refused = CliRun.of("data", "show", folder.resolve("recipe.yaml"));
+        assertThat(refused.exitCode()).isEqualTo(1);
+        assertThat(refused.err()).contains("line 1", "\"<t512>\" with the id 512", "vocab_size 512");
     }
 
     @Test

@@ -28,6 +28,7 @@ public final class TuningExamples {
                 spec.data().sequenceLength(),
                 start.tokenizer(),
                 start.template().orElse(null),
-                ReferenceAnswerCheck.of(spec.objective()));
+                ReferenceAnswerCheck.of(spec.objective()),
+                spec.model().spec().vocabSize());
     }
 }
