@@ -47,6 +47,9 @@ CASES: dict[str, Config] = {
     "general_block": {"student": "gemma3", "teacher": "granite", "weight": 0.75, "beta": 0.5},
     "padded_teacher": {"teacher": "padded_qwen3", "beta": 0.5},
     "padded_student": {"student": "padded_qwen3", "weight": 0.5},
+    "moved_end": {"teacher_ends": [5], "student_ends": [3]},
+    "moved_ends_reverse": {"teacher_ends": [9, 2, 5], "student_ends": [3, 2], "beta": 1, "temperature": 2, "rank": 2},
+    "moved_end_mixed": {"teacher_ends": [5], "student_ends": [3], "beta": 0.5, "weight": 0.5},
 }
 
 
@@ -70,6 +73,25 @@ def model(name: str, rank: int) -> Any:
     return network
 
 
+def with_moved_ends(logits: torch.Tensor, case: Config) -> torch.Tensor:
+    """The teacher's logits, after the student's first end token got the probability of those that the student lacks."""
+    moved = [token for token in case.get("teacher_ends", []) if token not in case["student_ends"]]
+    if not moved:
+        return logits
+    p = (logits / case["temperature"]).softmax(-1)
+    lowest = p.amin(-1, keepdim=True)
+    p[..., case["student_ends"][0]] += p[..., moved].sum(-1)
+    p[..., moved] = lowest
+    result: torch.Tensor = p.log() * case["temperature"]
+    return result
+
+
+def end_choice(logits: torch.Tensor, teacher_logits: torch.Tensor, case: Config) -> torch.Tensor:
+    """The forward KL of the choice between the student's end token and all others, at each position."""
+    q, p = ((x / case["temperature"]).softmax(-1)[..., case["student_ends"][0]] for x in (logits, teacher_logits))
+    return p * (p / q).log() + (1 - p) * ((1 - p) / (1 - q)).log()
+
+
 def step(case: Config, examples: list[Config], bf16: bool) -> tuple[list[float], dict[str, torch.Tensor]]:
     """The loss with both its parts, and its gradients by parameter name."""
 
@@ -82,9 +104,13 @@ def step(case: Config, examples: list[Config], bf16: bool) -> tuple[list[float],
     with torch.autocast("cpu", torch.bfloat16, enabled=bf16):
         logits, teacher_logits = student(ids).logits.float(), teacher(ids).logits.float().detach()
     shared = min(logits.size(2), teacher_logits.size(2))
+    teacher_logits = with_moved_ends(teacher_logits[..., :shared], case)
     divergence = DistillationTrainer.generalized_jsd_loss(
-        logits[..., :shared], teacher_logits[..., :shared], labels, case["beta"], case["temperature"]
+        logits[..., :shared], teacher_logits, labels, case["beta"], case["temperature"]
     )
+    if "teacher_ends" in case:
+        choice = end_choice(logits[..., :shared], teacher_logits, case)
+        divergence = divergence + case["beta"] * choice[labels != IGNORED].mean()
     cross_entropy = functional.cross_entropy(logits.flatten(0, 1), labels.flatten())
     loss = (1 - case["weight"]) * cross_entropy + case["weight"] * divergence
     loss.backward()

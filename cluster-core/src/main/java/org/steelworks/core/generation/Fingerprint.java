@@ -20,6 +20,9 @@ public record Fingerprint(Map<String, String> items) {
     /** The item that says which set of kernels a GPU run uses. */
     public static final String KERNEL_SET = "kernels.set";
 
+    /** The item of a run that moves the probability of its teacher's end tokens. */
+    public static final String MOVED_ENDS = "kernels.distill_ends";
+
     public Fingerprint {
         items = java.util.Collections.unmodifiableMap(new TreeMap<>(items));
     }

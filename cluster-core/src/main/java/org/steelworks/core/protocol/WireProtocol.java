@@ -11,7 +11,7 @@ public final class WireProtocol {
      * The version of the control messages. Increment it whenever an older build would misinterpret a message, or could
      * not read one that it needs. Older builds log and drop unknown messages that they do not need.
      */
-    public static final int MESSAGE_VERSION = 13;
+    public static final int MESSAGE_VERSION = 14;
 
     /** The version of the data-plane frames, from {@code steel-frames.xml}. */
     public static final int FRAME_VERSION = DataFrameDecoder.SCHEMA_VERSION;

@@ -2,7 +2,11 @@ package org.steelworks.gpu.model;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.DoubleStream;
+import java.util.stream.Stream;
 import org.steelworks.core.spec.DistillSpec;
+import org.steelworks.core.spec.EndTokenMove;
 import org.steelworks.gpu.kernel.HostCopy;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.objective.CausalLmLoss;
@@ -28,6 +32,7 @@ public final class Divergence implements AutoCloseable {
     private final Head teacherHead;
     private final DeviceVectors teacherWeights;
     private final DistillSpec spec;
+    private final Optional<EndTokenMove> move;
     private final MicroBatch batch;
     private final CausalLmLoss loss;
     private final DeviceTensor teacherRows;
@@ -41,11 +46,13 @@ public final class Divergence implements AutoCloseable {
             MicroBatch batch,
             int ignoreIndex,
             DistillSpec spec,
+            Optional<EndTokenMove> move,
             Cancellation cancellation) {
         this.library = teacher.library;
         this.teacherHead = teacher.head;
         this.teacherWeights = weights;
         this.spec = spec;
+        this.move = move;
         this.batch = batch;
         this.loss = CausalLmLoss.plain(ignoreIndex);
         try (TensorScope pass = new TensorScope()) {
@@ -83,12 +90,17 @@ public final class Divergence implements AutoCloseable {
     Head.ChunkLoss chunkLoss(double lossScale, TensorScope owner) {
         List<DeviceTensor> teacherBlocks =
                 teacherHead.lmHead(teacherWeights, owner).blocks();
-        DeviceTensor settings = owner.own(library.memory()
-                .doubles(lossScale, spec.weight(), spec.beta(), 1 / spec.temperature(), teacherBlocks.size()));
+        DoubleStream ends = move.stream()
+                .flatMap(tokens -> Stream.concat(Stream.of(tokens.to()), tokens.from().stream()))
+                .mapToDouble(id -> id);
+        DoubleStream scalars =
+                DoubleStream.of(lossScale, spec.weight(), spec.beta(), 1 / spec.temperature(), teacherBlocks.size());
+        DeviceTensor settings = owner.own(
+                library.memory().doubles(DoubleStream.concat(scalars, ends).toArray()));
         return (student, rows) -> {
             List<DeviceTensor> matrices = new ArrayList<>(teacherBlocks);
             matrices.addAll(student.lmHead().remainingBlocksWith(student.lmHeadGradient()));
-            library.kernel("head_distill")
+            library.kernel(move.isPresent() ? TrainingKernels.MOVED_ENDS : "head_distill")
                     .callWithList(
                             matrices,
                             student.input(),

@@ -7,6 +7,7 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.OptimizerName;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -57,6 +58,11 @@ public final class FingerprintItems {
                 .ifPresent(distill -> items.put(
                         "kernels.distill",
                         equivalences.name(library.source(), TrainingKernels.ofDistillation(model, distill, length))));
+        if (train.distill()
+                .flatMap(distill -> distill.endTokenMove(model, RunKind.ofObjective(objective)))
+                .isPresent()) {
+            items.put(Fingerprint.MOVED_ENDS, equivalences.name(library.source(), List.of(TrainingKernels.MOVED_ENDS)));
+        }
         if (model.hasNf4Base()) {
             items.put("lora.base", model.lora().base().key());
             items.put("kernels.nf4", equivalences.name(library.source(), List.of("nf4_expand", "nf4_words")));

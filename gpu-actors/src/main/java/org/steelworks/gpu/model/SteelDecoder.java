@@ -3,10 +3,12 @@ package org.steelworks.gpu.model;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.DistillSpec;
+import org.steelworks.core.spec.EndTokenMove;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.objective.CausalLmLoss;
@@ -184,8 +186,13 @@ public final class SteelDecoder implements AutoCloseable {
      * closes it.
      */
     public Divergence teach(
-            MicroBatch batch, int ignoreIndex, DeviceVectors weights, DistillSpec spec, BooleanSupplier cancelled) {
-        return new Divergence(network, weights, batch, ignoreIndex, spec, new Cancellation(cancelled));
+            MicroBatch batch,
+            int ignoreIndex,
+            DeviceVectors weights,
+            DistillSpec spec,
+            Optional<EndTokenMove> move,
+            BooleanSupplier cancelled) {
+        return new Divergence(network, weights, batch, ignoreIndex, spec, move, new Cancellation(cancelled));
     }
 
     /** Computes the summed distillation loss and its gradient, for the micro-batch that the teacher has read. */

@@ -10,6 +10,9 @@ import org.steelworks.core.spec.RunKind;
 
 /** Lists the kernels that a run's training and validation steps depend on. */
 public final class TrainingKernels {
+    /** The loss of a student whose teacher has other end tokens. */
+    static final String MOVED_ENDS = "head_distill_ends";
+
     private static final List<String> COMMON_KERNELS = List.of(
             "adamw",
             "add_into",

@@ -106,7 +106,13 @@ record DistillWork(
     }
 
     private Divergence teach(MicroBatch batch, BooleanSupplier cancelled) {
-        return teacher.teach(batch, setup.train().ignoreIndex(), teacherWeights.get(), spec(), cancelled);
+        return teacher.teach(
+                batch,
+                setup.train().ignoreIndex(),
+                teacherWeights.get(),
+                spec(),
+                spec().endTokenMove(setup.model(), setup.traits().kind()),
+                cancelled);
     }
 
     private long targets(Passes passes) {

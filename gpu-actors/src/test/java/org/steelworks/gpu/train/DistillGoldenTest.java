@@ -61,13 +61,15 @@ public class DistillGoldenTest {
         int rank = settings.get("rank").asInt();
         ModelSpec student = rank == 0 ? base : base.withLora(LoraSpec.allLinear(base, rank, rank));
         DistillSpec distill = new DistillSpec(
-                model(settings.get("teacher")),
-                settings.get("weight").asDouble(),
-                settings.get("beta").asDouble(),
-                settings.get("temperature").asDouble(),
-                0,
-                1,
-                List.of());
+                        model(settings.get("teacher")),
+                        settings.get("weight").asDouble(),
+                        settings.get("beta").asDouble(),
+                        settings.get("temperature").asDouble(),
+                        0,
+                        1,
+                        List.of())
+                .withTeacherEnds(ids(settings.path("teacher_ends")))
+                .withAnswerEnds(ids(settings.path("student_ends")));
         double tolerance = precision == Precision.FP32
                 ? FP32_TOLERANCE
                 : 4 * settings.get("bf16_error").asDouble();
@@ -79,6 +81,10 @@ public class DistillGoldenTest {
                 assertMatches(run.train(0, rows, 1.0 / targets), name, tolerance);
             }
         }
+    }
+
+    private static List<Integer> ids(JsonNode array) {
+        return Arrays.stream(GoldenFiles.ints(array)).boxed().toList();
     }
 
     private static ModelSpec model(JsonNode name) {

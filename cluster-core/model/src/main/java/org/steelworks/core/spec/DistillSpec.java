@@ -1,6 +1,7 @@
 package org.steelworks.core.spec;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -15,6 +16,10 @@ import java.util.regex.Pattern;
  * @param onPolicy the fraction of the examples whose last answer the student samples itself
  * @param newTokens the maximum length of a sampled answer
  * @param stopIds the tokens that end a sampled answer; empty until the run has encoded its examples
+ * @param teacherEnds the tokens at which the teacher stops; empty until the run has stored it, and if an earlier release
+ *     did
+ * @param answerEnds the tokens with which a fine-tuned student can end an answer, first the one that it learns; empty
+ *     until the run has encoded its examples, and if an earlier release did
  * @param source the teacher as the recipe names it: a path or {@code stages.N}. For a prepared run, it is the Hugging
  *     Face folder with the teacher's weights
  */
@@ -26,11 +31,28 @@ public record DistillSpec(
         double onPolicy,
         int newTokens,
         List<Integer> stopIds,
+        List<Integer> teacherEnds,
+        List<Integer> answerEnds,
         String source) {
     private static final Pattern STAGE = Pattern.compile("stages\\.([0-9]{1,9})");
 
     public DistillSpec {
         stopIds = List.copyOf(stopIds);
+        teacherEnds = List.copyOf(teacherEnds);
+        answerEnds = List.copyOf(answerEnds);
+    }
+
+    /** Creates the settings of a run that is not prepared. */
+    public DistillSpec(
+            ModelSpec teacher,
+            double weight,
+            double beta,
+            double temperature,
+            double onPolicy,
+            int newTokens,
+            List<Integer> stopIds,
+            String source) {
+        this(teacher, weight, beta, temperature, onPolicy, newTokens, stopIds, List.of(), List.of(), source);
     }
 
     /** Creates the settings for a teacher whose weights are not in a folder. */
@@ -52,11 +74,35 @@ public record DistillSpec(
     }
 
     public DistillSpec withTeacher(ModelSpec model, String folder) {
-        return new DistillSpec(model, weight, beta, temperature, onPolicy, newTokens, stopIds, folder);
+        return new DistillSpec(
+                model, weight, beta, temperature, onPolicy, newTokens, stopIds, teacherEnds, answerEnds, folder);
     }
 
     public DistillSpec withStopIds(List<Integer> ids) {
-        return new DistillSpec(teacher, weight, beta, temperature, onPolicy, newTokens, ids, source);
+        return new DistillSpec(
+                teacher, weight, beta, temperature, onPolicy, newTokens, ids, teacherEnds, answerEnds, source);
+    }
+
+    public DistillSpec withTeacherEnds(List<Integer> ids) {
+        return new DistillSpec(
+                teacher, weight, beta, temperature, onPolicy, newTokens, stopIds, ids, answerEnds, source);
+    }
+
+    public DistillSpec withAnswerEnds(List<Integer> ids) {
+        return new DistillSpec(
+                teacher, weight, beta, temperature, onPolicy, newTokens, stopIds, teacherEnds, ids, source);
+    }
+
+    /**
+     * Returns the correction that makes the student stop where the teacher stops, if it needs one.
+     *
+     * @param kind in pretraining, the student's model has its end tokens
+     */
+    public Optional<EndTokenMove> endTokenMove(ModelSpec student, RunKind kind) {
+        return EndTokenMove.of(
+                teacherEnds,
+                kind.isFineTuning() ? answerEnds : student.endIds(),
+                Math.min(student.vocabSize(), teacher.vocabSize()));
     }
 
     public boolean samplesAnswers() {

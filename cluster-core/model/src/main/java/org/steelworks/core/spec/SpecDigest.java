@@ -80,7 +80,7 @@ public final class SpecDigest {
         root.set("model", model(run.model(), digestByPath));
         root.set("data", data(run.data(), digestByPath));
         root.set("train", train(run.train(), initial));
-        run.train().distill().ifPresent(distill -> root.set("distill", distill(distill, digestByPath)));
+        run.train().distill().ifPresent(distill -> root.set("distill", distill(run, distill, digestByPath)));
         if (run.objective() != null) {
             root.set("objective", objective(run.objective(), initial));
         }
@@ -290,7 +290,7 @@ public final class SpecDigest {
     }
 
     /** The teacher's content digest covers its architecture. */
-    private static ObjectNode distill(DistillSpec d, Map<String, String> digestByPath) {
+    private static ObjectNode distill(RunSpec.Training run, DistillSpec d, Map<String, String> digestByPath) {
         ObjectNode out = JSON.objectNode();
         out.put("teacher", contentDigest("distill.teacher", d.source(), digestByPath));
         out.put("weight", exactDecimal(d.weight()));
@@ -301,6 +301,10 @@ public final class SpecDigest {
             out.put("new_tokens", d.newTokens());
             d.stopIds().forEach(out.putArray("stop_ids")::add);
         }
+        d.endTokenMove(run.model().spec(), run.kind()).ifPresent(move -> {
+            move.from().forEach(out.putArray("moved_ends")::add);
+            out.put("end_token", move.to());
+        });
         return out;
     }
 

@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.text.chat.ChatMlRule;
 import org.steelworks.text.chat.ChatTemplate;
@@ -106,6 +107,17 @@ public final class TemplateRule {
                 ? modelTemplate
                 : modelTemplate.filter(TemplateRule::isQwen).or(() -> Optional.of(QWEN));
         return system == null ? selected : selected.map(template -> withSystem(template, system));
+    }
+
+    /** Returns Jinja text that sets the special tokens which it uses, so that it renders alike with another tokenizer. */
+    public static String withOwnTokens(ChatTemplateText template) {
+        StringBuilder text = new StringBuilder();
+        new TreeMap<>(template.tokens()).forEach((variable, token) -> {
+            if (template.text().contains(variable)) {
+                text.append("{%%- set %s = '%s' %%}\n".formatted(variable, escaped(token)));
+            }
+        });
+        return text + template.text();
     }
 
     private static ChatTemplateText withSystem(ChatTemplateText template, String system) {

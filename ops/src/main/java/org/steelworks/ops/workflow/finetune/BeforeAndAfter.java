@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.steelworks.core.spec.Keyed;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExampleSplit;
@@ -91,6 +92,25 @@ record BeforeAndAfter(
                 ? Optional.of("The teacher is worse than the trained student, by its held-out loss. Training without"
                         + " --teacher may do better.")
                 : Optional.empty();
+    }
+
+    /** Warns if the student overruns most answers that should end: the short ones, or else those that its teacher ends. */
+    Optional<String> endWarning() {
+        List<HeldOutAnswers.Answer> shouldEnd = IntStream.range(
+                        0, after.answers().size())
+                .filter(i -> before.scored()
+                        || teacher.filter(answers -> answers.answers().get(i).ended())
+                                .isPresent())
+                .mapToObj(after.answers()::get)
+                .toList();
+        long cutOff = shouldEnd.stream().filter(answer -> !answer.ended()).count();
+        return 2 * cutOff <= shouldEnd.size()
+                ? Optional.empty()
+                : Optional.of("warning: the student wrote no end token in " + cutOff + " of " + shouldEnd.size()
+                        + " held-out answers that should end, so it may not stop. Train it for longer"
+                        + (score == Score.LOSS
+                                ? ", or lower distill.weight with --set"
+                                : ", or on given answers, which steel sample writes"));
     }
 
     List<String> lines() {

@@ -54,6 +54,9 @@ public final class FinetuneReport {
         lines.add("");
         if (run.traits().hasTeacher()) {
             result.teacherVerdict().ifPresent(lines::add);
+            if (run.kind().isFineTuning()) {
+                result.endWarning().ifPresent(lines::add);
+            }
         }
         lines.add("The model is in " + out.resolve("model") + ", and all measured answers are in "
                 + out.resolve("summary.json") + ".");

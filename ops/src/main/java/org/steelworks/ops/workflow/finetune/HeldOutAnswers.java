@@ -7,10 +7,12 @@ import java.util.Collections;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.steelworks.core.spec.EndTokenMove;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
@@ -73,8 +75,13 @@ record HeldOutAnswers(
      * @param question the index among the held-out questions
      * @param text the answer with its reasoning, including an opening tag from the prompt
      * @param probability the model's probability of the whole answer, or 0 for a class
+     * @param ended whether the answer was complete within its token limit; false in the files of earlier releases
      */
-    record Answer(int question, String text, int tokens, double probability) {}
+    record Answer(int question, String text, int tokens, double probability, boolean ended) {
+        Answer(int question, String text, int tokens, double probability) {
+            this(question, text, tokens, probability, true);
+        }
+    }
 
     HeldOutAnswers {
         // Earlier releases stored none of these.
@@ -157,7 +164,7 @@ record HeldOutAnswers(
     HeldOutAnswers generateAfterTraining(Path path, RunSpec.Training run, List<ExampleSplit.Question> questions)
             throws IOException, InterruptedException {
         try (LanguageModel model = load(path, run, LocalDevices.forInference(run), false)) {
-            return repeat(model, run, questions);
+            return repeat(model, run, questions, Optional.empty());
         }
     }
 
@@ -166,14 +173,25 @@ record HeldOutAnswers(
             Path path, RunSpec.Training run, ModelDevice device, List<ExampleSplit.Question> questions)
             throws IOException, InterruptedException {
         try (LanguageModel model = LanguageModel.load(path, null, device)) {
-            if (run.kind().isFineTuning()) {
-                model.useTemplate(TuningExamples.request(run).template());
+            if (!run.kind().isFineTuning()) {
+                return repeat(model, run, questions, Optional.empty());
             }
-            return repeat(model, run, questions);
+            List<Integer> ownEnds = List.copyOf(model.conventions().endTokens(model.tokenizer()));
+            model.useTemplate(TuningExamples.request(run).template());
+            List<Integer> studentEnd = model.chat().endToken().stream().boxed().toList();
+            return repeat(
+                    model,
+                    run,
+                    questions,
+                    EndTokenMove.of(ownEnds, studentEnd, model.spec().vocabSize()));
         }
     }
 
-    private HeldOutAnswers repeat(LanguageModel model, RunSpec.Training run, List<ExampleSplit.Question> questions)
+    private HeldOutAnswers repeat(
+            LanguageModel model,
+            RunSpec.Training run,
+            List<ExampleSplit.Question> questions,
+            Optional<EndTokenMove> move)
             throws IOException, InterruptedException {
         List<Integer> questionIndexes = answers.stream().map(Answer::question).toList();
         double seconds = Double.POSITIVE_INFINITY;
@@ -188,7 +206,7 @@ record HeldOutAnswers(
                 chrF == null ? null : HeldOutScoring.chrF(model, questions, repeated, maxTokens),
                 HeldOutScoring.pairs(model, run, pairs::containsKey, seconds),
                 tags,
-                loss == null ? null : HeldOutLoss.of(model, run, rows -> rows < loss.rows()));
+                loss == null ? null : HeldOutLoss.of(model, run, rows -> rows < loss.rows(), move));
     }
 
     /** Counts the answers that equal an accepted one, ignoring reasoning and surrounding white space. */
@@ -277,7 +295,8 @@ record HeldOutAnswers(
                             FinalAnswer.withOpeningTag(
                                     textGenerator.text(ids, stopTokenIds), collector.startsInReasoning),
                             ids.length,
-                            Math.exp(collector.logProb)));
+                            Math.exp(collector.logProb),
+                            ids.length > 0 && stopTokenIds.contains(ids[ids.length - 1])));
                 }
                 if (end <= DISPLAY_COUNT) {
                     // The first batch includes JIT warm-up, so start the timer after it.

@@ -5,8 +5,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.IntPredicate;
 import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.spec.EndTokenMove;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExamplePreview;
@@ -33,6 +35,13 @@ record HeldOutLoss(int rows, double mean) {
      * @param allowsMore receives the number of rows that are scored so far
      */
     static HeldOutLoss of(LanguageModel model, RunSpec.Training run, IntPredicate allowsMore) throws IOException {
+        return of(model, run, allowsMore, Optional.empty());
+    }
+
+    /** @param move gives the end of an answer the probability of the teacher's own end tokens, as training does */
+    static HeldOutLoss of(
+            LanguageModel model, RunSpec.Training run, IntPredicate allowsMore, Optional<EndTokenMove> move)
+            throws IOException {
         List<int[]> rows = run.kind().isFineTuning() ? examples(run) : blocks(run);
         int scored = 0;
         long tokens = 0;
@@ -43,8 +52,33 @@ record HeldOutLoss(int rows, double mean) {
             logProb += model.likelihoods(continuations(row), () -> false).stream()
                     .mapToDouble(Likelihood::logProb)
                     .sum();
+            if (move.isPresent()) {
+                logProb += gainAtEnds(model, row, move.get());
+            }
         }
         return scored == 0 ? null : new HeldOutLoss(scored, -logProb / tokens);
+    }
+
+    /** Returns how much the move raises the log-probability of a row. */
+    private static double gainAtEnds(LanguageModel model, int[] row, EndTokenMove move) {
+        int[] ids = Arrays.stream(row).map(MarkedToken::id).toArray();
+        double gain = 0;
+        for (int i = 1; i < row.length; i++) {
+            if (MarkedToken.isTarget(row[i]) && ids[i] == move.to()) {
+                List<Continuation> endings = new ArrayList<>(List.of(new Continuation(Arrays.copyOf(ids, i + 1), i)));
+                for (int end : move.from()) {
+                    int[] ended = Arrays.copyOf(ids, i + 1);
+                    ended[i] = end;
+                    endings.add(new Continuation(ended, i));
+                }
+                List<Likelihood> likelihoods = model.likelihoods(endings, () -> false);
+                double given = likelihoods.get(0).logProb();
+                gain += Math.log(likelihoods.stream()
+                        .mapToDouble(ending -> Math.exp(ending.logProb() - given))
+                        .sum());
+            }
+        }
+        return gain;
     }
 
     private static long targets(int[] row) {

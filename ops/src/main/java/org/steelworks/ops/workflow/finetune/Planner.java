@@ -123,7 +123,14 @@ final class Planner {
             FirstExample.ofDocuments(split).forEach(log);
         } else {
             ExampleSplit split = splitExamples(layout);
-            showFirstExample(withEmptySystem(ExampleLengths.of(sampleRecipe().training()), split));
+            Recipe recipe = sampleRecipe();
+            Optional<RecipeDraft> taught = hasOwnTemplate(recipe) ? Optional.empty() : teachersFormat(recipe);
+            if (taught.isPresent()) {
+                log.accept(TeacherFormat.CHOSEN);
+                draft = taught.get();
+                recipe = measuringRecipe(SAMPLE);
+            }
+            showFirstExample(withEmptySystem(ExampleLengths.of(recipe.training()), split));
         }
     }
 
@@ -343,22 +350,14 @@ final class Planner {
         requireMemory(recipe.training());
         console.download(recipe);
         hasUntrainedTokens = UntrainedTokens.of(recipe.training()).isPresent();
-        Optional<UntrainedEos> untrainedEos = UntrainedEos.of(recipe.training());
-        if (untrainedEos.isPresent() && untrainedEos.get().plainEosTrained() && mayUsePlain(recipe)) {
-            log.accept("Format: plain, because the model was not trained on the end token "
-                    + untrainedEos.get().token() + " of its chat format");
-            draft = draft.with("data.template", ExamplesSpec.PLAIN);
+        String ownFormat = draft.yaml();
+        boolean trainedOnChatTokens = chooseFormat(recipe);
+        if (!draft.yaml().equals(ownFormat)) {
             recipe = measuringRecipe(SAMPLE);
             lengths = ExampleLengths.of(recipe.training());
-            untrainedEos = Optional.empty();
         }
         lengths = withEmptySystem(lengths, split);
         showFirstExample(lengths);
-        boolean trainedOnChatTokens = untrainedEos.isEmpty()
-                && (recipe.training().examples().template().equals(ExamplesSpec.PLAIN)
-                        || StartingModel.of(recipe.training().model())
-                                .template()
-                                .isPresent());
         FinetuneRule rule = rule(
                 recipe.training(),
                 trainedOnChatTokens,
@@ -391,9 +390,63 @@ final class Planner {
         return rule;
     }
 
+    /**
+     * Replaces a chat format that the model was not trained on, by the teacher's or by the plain one.
+     *
+     * @return whether the format can be learnt without training the embeddings
+     */
+    private boolean chooseFormat(Recipe recipe) throws IOException {
+        Optional<UntrainedEos> untrained = UntrainedEos.of(recipe.training());
+        boolean isOwn = hasOwnTemplate(recipe) && untrained.isEmpty();
+        boolean isTrained = isOwn
+                || (untrained.isEmpty()
+                        && recipe.training().examples().template().equals(ExamplesSpec.PLAIN));
+        Optional<RecipeDraft> taught = isOwn ? Optional.empty() : teachersFormat(recipe);
+        if (taught.isPresent()) {
+            RunSpec.Training run = measuringRecipe(taught.get(), SAMPLE).training();
+            untrained = UntrainedEos.of(run);
+            // Given answers would still have the untrained token, in the cross-entropy and in the held-out loss.
+            boolean isReplaced = barePrompts
+                    && untrained.filter(eos -> eos.isReplacedIn(run)).isPresent();
+            if (isReplaced || !prefersPlain(untrained, recipe)) {
+                log.accept(TeacherFormat.CHOSEN);
+                draft = taught.get();
+                return isReplaced || (isTrained && untrained.isEmpty());
+            }
+        }
+        if (prefersPlain(untrained, recipe)) {
+            log.accept("Format: plain, because the model was not trained on the end token "
+                    + untrained.orElseThrow().token() + " of " + (taught.isPresent() ? "the teacher's" : "its")
+                    + " chat format");
+            draft = draft.with("data.template", ExamplesSpec.PLAIN);
+            return true;
+        }
+        return isTrained;
+    }
+
+    private static boolean hasOwnTemplate(Recipe recipe) throws IOException {
+        return StartingModel.of(recipe.training().model()).template().isPresent();
+    }
+
+    /** The teacher's format never replaces the user's choice. */
+    private Optional<RecipeDraft> teachersFormat(Recipe recipe) throws IOException {
+        return request.hasTeacher() && TemplateDefault.applies(recipe)
+                ? new TeacherFormat(reader, candidate -> measuringRecipe(candidate, SAMPLE)).applyTo(draft)
+                : Optional.empty();
+    }
+
+    private boolean prefersPlain(Optional<UntrainedEos> untrained, Recipe recipe) {
+        return untrained.filter(UntrainedEos::plainEosTrained).isPresent() && mayUsePlain(recipe);
+    }
+
     /** Returns a recipe whose only data is one file of the split. */
     private Recipe measuringRecipe(String file) {
-        return reader.read(draft.withAll(probeOverrides)
+        return measuringRecipe(draft, file);
+    }
+
+    private Recipe measuringRecipe(RecipeDraft candidate, String file) {
+        return reader.read(candidate
+                .withAll(probeOverrides)
                 .withPath("data.train", OutputFolder.SPLIT + "/" + file)
                 .with(kind.readsPromptsOnly() ? "grpo.prompt_tokens" : "data.sequence_length", 1)
                 .withAll(kind.readsPromptsOnly() ? List.of("grpo.new_tokens=1") : List.of()));

@@ -46,7 +46,7 @@ class DistillationSystemTest {
         writeRows("prompts.jsonl", "{\"prompt\": \"%d+1\"}\n");
     }
 
-    /** Flips the signs of some of the student's weights. */
+    /** Flips the signs of some of the student's weights, and adds an end token that the student lacks. */
     private Path writeTeacher(String name, int variant) throws IOException {
         Path model = TinyModel.write(folder.resolve(name));
         byte[] bytes = Files.readAllBytes(model.resolve("model.safetensors"));
@@ -54,6 +54,7 @@ class DistillationSystemTest {
             bytes[i] ^= (byte) 0x80;
         }
         Files.write(model.resolve("model.safetensors"), bytes);
+        Files.writeString(model.resolve("generation_config.json"), "{\"eos_token_id\": 300}");
         return model;
     }
 

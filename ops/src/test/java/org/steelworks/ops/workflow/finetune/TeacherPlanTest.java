@@ -12,6 +12,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -25,10 +27,12 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.read.input.CorpusOptions;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.EndingModel;
 import org.steelworks.ops.cli.SparseModel;
 import org.steelworks.ops.cli.finetune.CommandConsole;
 import org.steelworks.ops.cli.finetune.FinetuneCommand;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
+import org.steelworks.ops.run.finetune.TuningExamples;
 import org.steelworks.ops.run.finetune.Workload;
 import org.steelworks.ops.testkit.TinyModel;
 import picocli.CommandLine;
@@ -39,7 +43,7 @@ class TeacherPlanTest {
     static final String UNIFORM_TEACHER =
             """
             {"model_type": "llama", "vocab_size": 512, "hidden_size": 32, "intermediate_size": 32,
-             "num_hidden_layers": 1, "num_attention_heads": 2, "max_position_embeddings": 96}
+             "num_hidden_layers": 1, "num_attention_heads": 2, "max_position_embeddings": 96, "eos_token_id": 261}
             """;
 
     @TempDir
@@ -164,6 +168,85 @@ class TeacherPlanTest {
         RunSpec.Training run = plan(request(teacher, data, "distill.on_policy=0.5"));
 
         assertThat(run.train().distill().orElseThrow().weight()).isOne();
+    }
+
+    private Path writeBaseStudent(boolean knowsImEnd, boolean hasAnswers) throws IOException {
+        student = EndingModel.base(folder.resolve("base"), knowsImEnd);
+        teacher = EndingModel.instruct(folder.resolve("instruct"));
+        return hasAnswers
+                ? writePrompts(folder.resolve("rows.csv"), "question,answer", "Say #,#y")
+                : writePrompts(folder.resolve("rows.csv"), "prompt", "Say #");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, false"})
+    void shouldGiveABaseStudentTheTeachersFormat(boolean knowsImEnd, boolean hasAnswers) throws Exception {
+        Path data = writeBaseStudent(knowsImEnd, hasAnswers);
+
+        RunSpec.Training run = plan(request(teacher, data));
+
+        assertThat(TuningExamples.request(run).template().text())
+                .isEqualTo("{%- set eos_token = '<|im_end|>' %}\n" + EndingModel.TEMPLATE);
+        assertThat(output.toString()).contains("Format: the teacher's");
+        assertThat(dryRun(data, "--teacher", teacher).err()).contains("<|im_end|><|im_start|>a:");
+    }
+
+    @Test
+    void shouldMeasureTheTeacherWithItsOwnEndTokenInThePlainFormat() throws Exception {
+        Path data = writeBaseStudent(false, true);
+
+        RunSpec.Training run = plan(request(teacher, data));
+
+        assertThat(run.examples().template()).isEqualTo("plain");
+        // The teacher's loss is ln(e^9.051 + 511) = 9.11 for the space and each digit, and 0.06 for "y" and the end.
+        // With the student's end token, the mean would be at least (3 * 9.11 + 0.06) / 4 = 6.85.
+        assertThat(output.toString()).containsPattern("the teacher's held-out loss of [45]\\.");
+    }
+
+    @Test
+    void shouldKeepAFormatThatTheUserChoseOrTheStudentHas() throws Exception {
+        Path data = writeBaseStudent(true, true);
+
+        assertThat(plan(request(teacher, data, "data.template=plain"))
+                        .examples()
+                        .template())
+                .isEqualTo("plain");
+        Files.writeString(student.resolve("chat_template.jinja"), EndingModel.TEMPLATE);
+        plan(request(teacher, data));
+        assertThat(output.toString()).doesNotContain("Format:");
+    }
+
+    @Test
+    void shouldNotTakeAFormatThatRefusesTheExamples() throws Exception {
+        Path data = writeBaseStudent(true, true);
+        Files.writeString(
+                teacher.resolve("chat_template.jinja"),
+                "{% if '7' in messages[0].content %}{{ raise_exception('no') }}{% endif %}" + EndingModel.TEMPLATE);
+
+        assertThat(plan(request(teacher, data)).examples().template()).isEqualTo("qwen");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "false, true, false, true",
+        "false, true, true, false",
+        "false, false, false, false",
+        "true, false, false, true"
+    })
+    void shouldWarnOfAStudentThatDoesNotEnd(boolean isShort, boolean teacherEnds, boolean studentEnds, boolean warns) {
+        Function<Boolean, HeldOutAnswers> answers = ended -> new HeldOutAnswers(
+                isShort, 8, List.of(new HeldOutAnswers.Answer(0, "y", 8, 1, ended)), null, null, null, null, null);
+
+        BeforeAndAfter result = new BeforeAndAfter(
+                BeforeAndAfter.Score.LOSS,
+                2,
+                1,
+                List.of(),
+                answers.apply(false),
+                answers.apply(studentEnds),
+                Optional.of(answers.apply(teacherEnds)));
+
+        assertThat(result.endWarning().isPresent()).isEqualTo(warns);
     }
 
     @Test

@@ -12,7 +12,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.EndingModel;
 import org.steelworks.ops.cli.SparseModel;
 import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.testkit.TinyModel;
@@ -96,6 +99,38 @@ class TeacherSystemTest {
         // The tiny model has 126,080 parameters.
         assertThat(JSON.readTree(plan.out()).at("/memory_per_worker/teacher").asLong())
                 .isEqualTo(4 * 126_080);
+    }
+
+    /** With a weight of 1, only the teacher tells the student where to end. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {"question,answer|Say #,#y", "prompt|Say #", "text|Number # has a ready reply"})
+    void shouldStopWhereATeacherWithAnotherEndTokenStops(String header, String row) throws IOException {
+        Path student = EndingModel.base(folder.resolve("student"), false);
+        Path teacher = EndingModel.instruct(folder.resolve("teacher"));
+        Path data = TeacherPlanTest.writePrompts(folder.resolve("rows.csv"), header, row);
+
+        CliRun run = finetune(
+                "out",
+                student,
+                teacher,
+                data,
+                "--set=train.steps=40",
+                "--set=distill.weight=1",
+                "--set=train.optimizer.lr=0.03");
+
+        // The prompt ends with "y".
+        JsonNode answer = Steel.json(
+                "generate",
+                "--model",
+                folder.resolve("out/model"),
+                "--prompt=Say",
+                "--greedy",
+                "--max-new-tokens=6",
+                "--json");
+        assertThat(answer.path("ids").toString()).isEqualTo("[259]");
+        assertThat(run.out()).doesNotContain("no end token");
     }
 
     @Test

@@ -60,6 +60,7 @@ public final class TuningRun {
      *     earlier releases
      * @param listedEnds additional tokens that end a GRPO completion; a run stored without them resumes without them
      * @param stopIds the tokens that end an answer which the student of a teacher samples
+     * @param answerEnds the result of {@link StudentEnds#of}; a run stored without them learns its teacher's end tokens
      */
     private record Preparation(
             String start,
@@ -67,8 +68,10 @@ public final class TuningRun {
             RowsReport rows,
             Arithmetic arithmetic,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> listedEnds,
-            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> stopIds) {
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> stopIds,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> answerEnds) {
         Preparation {
+            answerEnds = answerEnds == null ? List.of() : answerEnds;
             stopIds = stopIds == null ? List.of() : stopIds;
             listedEnds = listedEnds == null ? List.of() : listedEnds;
         }
@@ -154,7 +157,8 @@ public final class TuningRun {
                         preparation.rows(),
                         preparation.arithmetic(),
                         preparation.listedEnds(),
-                        preparation.stopIds()));
+                        preparation.stopIds(),
+                        preparation.answerEnds()));
     }
 
     private static void write(Path dir, Preparation preparation) throws IOException {
@@ -269,7 +273,10 @@ public final class TuningRun {
                         rows,
                         newest.forNewRun(spec),
                         extraEosIds,
-                        stopIds));
+                        stopIds,
+                        spec.traits().hasTeacher()
+                                ? StudentEnds.of(spec.withInit(initialWeights.toString()), conventions)
+                                : List.of()));
         Disk.delete(dir.resolve(REFERENCE_STEP));
         Disk.delete(dir.resolve(ReferencePass.FOLDER));
     }
@@ -308,7 +315,8 @@ public final class TuningRun {
                 spec.data().order());
         long steps = steps(spec.train(), spec.examples(), preparation.rows().samples());
         return spec.withExtraEosTokenIds(preparation.listedEnds())
-                .mapDistill(distill -> distill.withStopIds(preparation.stopIds()))
+                .mapDistill(
+                        distill -> distill.withStopIds(preparation.stopIds()).withAnswerEnds(preparation.answerEnds()))
                 .withEncodedData(
                         RunInputCopies.initialWeights(folder.getParent())
                                 .map(Path::toString)

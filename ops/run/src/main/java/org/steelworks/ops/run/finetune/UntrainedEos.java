@@ -36,7 +36,9 @@ public record UntrainedEos(String token, String evidence, boolean plainEosTraine
      */
     public static Optional<SettingsRule.Warning> warning(RunSpec.Training run) {
         try {
-            return usesLora(run) && run.model().init() != null ? of(run).map(UntrainedEos::warning) : Optional.empty();
+            return usesLora(run) && run.model().init() != null
+                    ? of(run).flatMap(eos -> eos.warningFor(run))
+                    : Optional.empty();
         } catch (IOException | FormatException e) {
             // the run repeats the check, and reports files that it cannot read
             return Optional.empty();
@@ -55,8 +57,21 @@ public record UntrainedEos(String token, String evidence, boolean plainEosTraine
                                 run,
                                 conventions.template().orElseThrow(),
                                 Path.of(run.model().tokenizer()))
-                        .map(UntrainedEos::warning)
+                        .flatMap(eos -> eos.warningFor(run))
                 : Optional.empty();
+    }
+
+    /** Whether a run learns the end-of-text token in place of this one, because its teacher supplies every target. */
+    public boolean isReplacedIn(RunSpec.Training run) {
+        return plainEosTrained
+                && run.train()
+                        .distill()
+                        .filter(distill -> distill.weight() == 1)
+                        .isPresent();
+    }
+
+    private Optional<SettingsRule.Warning> warningFor(RunSpec.Training run) {
+        return isReplacedIn(run) ? Optional.empty() : Optional.of(warning());
     }
 
     private SettingsRule.Warning warning() {
@@ -76,7 +91,7 @@ public record UntrainedEos(String token, String evidence, boolean plainEosTraine
         return run.kind().isFineTuning() && run.model().spec().hasLora();
     }
 
-    private static Optional<UntrainedEos> of(RunSpec.Training run, ChatTemplateText template, Path tokenizer)
+    static Optional<UntrainedEos> of(RunSpec.Training run, ChatTemplateText template, Path tokenizer)
             throws IOException {
         try (ModelFolder model =
                         ModelFolder.open(StepName.folderOf(Path.of(run.model().init())));

@@ -6,8 +6,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
@@ -16,6 +20,7 @@ import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.remote.hub.RecordedModels;
@@ -24,8 +29,10 @@ import org.steelworks.ops.remote.s3.S3Input;
 import org.steelworks.ops.run.finetune.InitialWeights;
 import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.identity.StoredTeacher;
+import org.steelworks.ops.run.recipe.StartingModel;
 import org.steelworks.ops.run.replay.Replay;
 import org.steelworks.ops.run.start.RunLicence;
+import org.steelworks.text.tokens.Tokenizer;
 
 /**
  * Brings the teacher that a recipe names into a run's folder, in the same way as the starting model. Blocks on disk I/O,
@@ -77,11 +84,13 @@ record RunTeacher(RunSpec.Training spec, Path dir, boolean confined, Replay.List
                     + ", where the run keeps its teacher: give the run another folder");
         }
         ModelSpec model = spec.train().distill().orElseThrow().teacher();
+        List<Integer> endIds = endIds(folder);
         Disk.delete(folder);
         StoredTeacher.describe(
                 folder,
                 name(source),
                 HubName.ofSnapshot(source).filter(name -> !PeftConfig.isIn(source)),
+                endIds,
                 RunLicence.find(source, model, confined));
         RunOrigin.writeStep(source(), folder.resolve(InitialWeights.STEP_FOLDER), confined, listener);
         InitialWeights.copyWeights(new ModelSource(null, model, source(), null), folder);
@@ -89,6 +98,38 @@ record RunTeacher(RunSpec.Training spec, Path dir, boolean confined, Replay.List
             throw new IOException(FixedRecipeKeys.TEACHER + " " + source
                     + " has no weights in safetensors files: name a complete model");
         }
+    }
+
+    /**
+     * Returns the teacher's end tokens. A run that has lost its teacher gets back what it had, which is nothing if an
+     * earlier release began it.
+     */
+    private List<Integer> endIds(Path folder) throws IOException {
+        if (RunInputCopies.hasStarted(dir)) {
+            Optional<List<Integer>> recorded = StoredTeacher.endIds(folder);
+            if (recorded.isPresent() || keptEndTokens()) {
+                return recorded.orElse(List.of());
+            }
+        }
+        ModelConventions teacher = StartingModel.conventionsOf(source(), null);
+        if (teacher.tokenizer().isEmpty()) {
+            return List.copyOf(teacher.listedEnds());
+        }
+        try (Tokenizer opened = Tokenizer.open(teacher.tokenizer().get())) {
+            // A base model has never ended a turn.
+            Set<Integer> stops = teacher.template().isPresent() ? teacher.chatStops(opened) : teacher.textStops(opened);
+            return teacher.endTokens(opened).stream().filter(stops::contains).toList();
+        }
+    }
+
+    /** Whether the newest checkpoint shows that the run has learnt the teacher's distribution as it is. */
+    private boolean keptEndTokens() throws IOException {
+        Path checkpoints = RunFolder.checkpoints(dir, spec.checkpoint());
+        return Files.isDirectory(checkpoints)
+                && new CheckpointCatalog(new DirectoryStore(checkpoints))
+                        .newest(checkpoint -> true)
+                        .filter(facts -> !facts.fingerprint().items().containsKey(Fingerprint.MOVED_ENDS))
+                        .isPresent();
     }
 
     /** A model card is published, so the name has no folders of this machine. */

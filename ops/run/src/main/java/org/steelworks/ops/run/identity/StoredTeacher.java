@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -43,9 +44,10 @@ public record StoredTeacher(long firstStep, Path folder, Path weights) {
      *
      * @param name the teacher's name in a model card
      * @param hub the hub name with its commit, if the run has no copy of the weights
+     * @param endIds the tokens at which the teacher stops; null in the folders of earlier releases
      */
-    @JsonInclude(JsonInclude.Include.NON_NULL)
-    private record Description(@Nullable String name, @Nullable String hub) {}
+    @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    private record Description(@Nullable String name, @Nullable String hub, @Nullable List<Integer> endIds) {}
 
     /** Returns the teachers whose weights a run has or can download, by their first steps. */
     public static List<StoredTeacher> all(Path run) throws IOException {
@@ -89,8 +91,17 @@ public record StoredTeacher(long firstStep, Path folder, Path weights) {
         }
     }
 
+    /**
+     * Returns the end tokens that a teacher's folder records, or empty if it has no description. An earlier release
+     * recorded none, and its run learns the teacher's distribution as it is.
+     */
+    public static Optional<List<Integer>> endIds(Path folder) {
+        return description(folder).map(description -> Objects.requireNonNullElse(description.endIds(), List.of()));
+    }
+
     /** Writes everything of a teacher's folder except the weights. */
-    public static void describe(Path folder, String name, Optional<HubName> hub, Optional<ModelLicence> licence)
+    public static void describe(
+            Path folder, String name, Optional<HubName> hub, List<Integer> endIds, Optional<ModelLicence> licence)
             throws IOException {
         RunLicence.save(licence, Disk.createFolders(folder));
         new AtomicPublish(new DirectoryStore(folder))
@@ -98,7 +109,7 @@ public record StoredTeacher(long firstStep, Path folder, Path weights) {
                         "",
                         FILE,
                         JSON.writeValueAsBytes(
-                                new Description(name, hub.map(HubName::toString).orElse(null))));
+                                new Description(name, hub.map(HubName::toString).orElse(null), endIds)));
     }
 
     /** Gives the folder {@code target} what a model card says about the teachers of a run's steps up to {@code step}. */
@@ -109,6 +120,7 @@ public record StoredTeacher(long firstStep, Path folder, Path weights) {
                     RunInputCopies.teacherFolder(target, entry.getKey()),
                     name(entry.getValue()),
                     Optional.empty(),
+                    List.of(),
                     RunLicence.savedCopy(entry.getValue()));
         }
     }
@@ -152,15 +164,23 @@ public record StoredTeacher(long firstStep, Path folder, Path weights) {
         return "`" + new String(shown, 0, shown.length) + "`";
     }
 
-    /** Points a spec to the run's newest teacher, unless it already reads one of the run's teachers. */
+    /**
+     * Points a spec to the run's newest teacher, unless it already reads one of the run's teachers. Adds that teacher's
+     * end tokens.
+     */
     public static RunSpec.Training applyTo(RunSpec.Training spec, Path run) throws IOException {
         Optional<StoredTeacher> newest = spec.teacherPath().isEmpty() ? Optional.empty() : newest(run);
-        if (newest.isEmpty() || named(spec, run).isPresent()) {
-            return spec;
+        Optional<StoredTeacher> named = named(spec, run);
+        if (named.isPresent() || newest.isEmpty()) {
+            return named.map(teacher -> teacher.withEndIds(spec)).orElse(spec);
         }
         Path weights = newest.get().weights();
         ModelSpec model = ModelImport.readSpec(weights);
-        return spec.mapDistill(distill -> distill.withTeacher(model, weights.toString()));
+        return newest.get().withEndIds(spec).mapDistill(distill -> distill.withTeacher(model, weights.toString()));
+    }
+
+    private RunSpec.Training withEndIds(RunSpec.Training spec) {
+        return spec.mapDistill(distill -> distill.withTeacherEnds(endIds(folder).orElse(List.of())));
     }
 
     /** Returns the run's teacher whose weights a spec reads, if it reads one. */

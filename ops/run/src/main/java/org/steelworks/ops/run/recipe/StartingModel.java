@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.StepName;
@@ -25,19 +26,28 @@ import org.steelworks.text.tokens.InvalidTokenizer;
 public record StartingModel(ModelSource model, Path tokenizer, ModelConventions conventions) {
     /** Reads the files stored with the model's weights. */
     public static StartingModel of(ModelSource model) throws IOException {
-        Path configuredTokenizer = model.tokenizer() == null ? null : Path.of(model.tokenizer());
-        Path init = StepName.folderOf(Path.of(model.init()));
-        boolean isRemote = HubName.ofSnapshot(init).isPresent()
-                || S3Cache.fromEnvironment().contains(init);
-        // recipes are read, and examples shown, before the weights are downloaded
-        ModelConventions conventions = isRemote && !RepositoryFiles.isComplete(init, HubPart.MODEL)
-                ? ModelConventions.ofFiles(init, configuredTokenizer)
-                : ModelConventions.read(init, configuredTokenizer);
+        ModelConventions conventions = conventionsOf(model.init(), model.tokenizer());
         Path tokenizer = conventions
                 .tokenizer()
                 .orElseThrow(() -> new InvalidTokenizer(
                         "model.init " + model.init() + " has no tokenizer: name its folder with model.tokenizer"));
         return new StartingModel(model, tokenizer, conventions);
+    }
+
+    /**
+     * Reads the conventions of a model that a recipe names, such as its start or its teacher.
+     *
+     * @param tokenizer the folder that replaces the model's tokenizer
+     */
+    public static ModelConventions conventionsOf(String model, @Nullable String tokenizer) throws IOException {
+        Path configuredTokenizer = tokenizer == null ? null : Path.of(tokenizer);
+        Path folder = StepName.folderOf(Path.of(model));
+        boolean isRemote = HubName.ofSnapshot(folder).isPresent()
+                || S3Cache.fromEnvironment().contains(folder);
+        // recipes are read, and examples shown, before the weights are downloaded
+        return isRemote && !RepositoryFiles.isComplete(folder, HubPart.MODEL)
+                ? ModelConventions.ofFiles(folder, configuredTokenizer)
+                : ModelConventions.read(folder, configuredTokenizer);
     }
 
     /** The model's own chat template. */

@@ -12,9 +12,10 @@ import org.steelworks.ops.run.tokens.TokenSources.Start;
 import org.steelworks.ops.run.tokens.TokenSources.StartTokenizer;
 
 /**
- * Checks that a teacher and its student mean the same token by each id. Chat templates, padding rows, and the choice of
- * the end and padding tokens do not matter. Neither does a reserved id that one of them has put to use, as instruction-tuned
- * models do. Any other token that only one of them has is refused: the teacher could not read it, or the student could not
+ * Checks that a teacher and its student mean the same token by each id. They may differ in their chat templates, padding
+ * rows and padding tokens, and in a reserved id that one of them has put to use, as instruction-tuned models do. They may
+ * also choose other end tokens, which {@link org.steelworks.core.spec.EndTokenMove} corrects in the loss.
+ * Any other token that only one of them has is refused: the teacher could not read it, or the student could not
  * learn it.
  */
 final class TeacherTokenRule {
