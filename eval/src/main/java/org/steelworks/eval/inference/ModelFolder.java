@@ -27,6 +27,7 @@ import org.steelworks.core.model.MergedAdapter;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.text.tokens.Tokenizer;
@@ -149,6 +150,7 @@ public final class ModelFolder implements Closeable {
             ModelFolder opened = new ModelFolder(
                     nameOf(folder, path.toString()), provenance, null, model.spec(), model, List.of(folder), List.of());
             opened.huggingFaceDir = folder;
+            opened.noteRopeConflict(folder);
             return opened;
         }
         CheckpointLocation.SearchResult found = CheckpointLocation.find(folder);
@@ -170,7 +172,13 @@ public final class ModelFolder implements Closeable {
         ModelFolder opened =
                 new ModelFolder(name, provenance, null, model.base().spec(), model, List.of(folder, base), List.of());
         opened.huggingFaceDir = InferenceDefaults.hasGenerationConfig(folder) ? folder : base;
+        opened.noteRopeConflict(base);
         return opened;
+    }
+
+    private void noteRopeConflict(Path folder) throws IOException {
+        ModelConfigReader.ropeConflict(folder.resolve("config.json"))
+                .ifPresent(conflict -> notes.add("warning: " + conflict));
     }
 
     /**

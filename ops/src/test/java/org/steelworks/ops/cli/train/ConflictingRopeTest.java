@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RopeSpec;
+import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.OwnCorpus;
 import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.run.finetune.TuningRun;
@@ -82,6 +83,17 @@ class ConflictingRopeTest {
     void shouldRefuseTheFileBeforeFinetunePlans() {
         assertThat(Steel.expectFailure("finetune", model, "--data", folder.resolve("rows.jsonl"), "--dry-run"))
                 .contains(EDIT);
+    }
+
+    @Test
+    void shouldWarnWhenACommandLoadsTheModel() {
+        CliRun export = CliRun.of("export", model, "--out", folder.resolve("export"));
+
+        assertThat(export.exitCode()).as(export.err()).isZero();
+        assertThat(export.err()).contains(EDIT);
+        assertThat(CliRun.of("export", folder.resolve("export"), "--out", folder.resolve("again"))
+                        .err())
+                .doesNotContain("rope_scaling");
     }
 
     @Test
