@@ -23,6 +23,12 @@ public record Fingerprint(Map<String, String> items) {
     /** The item of a run that moves the probability of its teacher's end tokens. */
     public static final String MOVED_ENDS = "kernels.distill_ends";
 
+    /**
+     * The item of a CPU run whose bf16 gradients are right only because single columns are upcast. Release 0.4.0 did
+     * that without recording it, so a stored fingerprint without the item accepts one that has it.
+     */
+    public static final String CORRECTION = "bf16.single_columns";
+
     public Fingerprint {
         items = java.util.Collections.unmodifiableMap(new TreeMap<>(items));
     }
@@ -34,14 +40,22 @@ public record Fingerprint(Map<String, String> items) {
                 : TrainSpec.Kernels.STOCK;
     }
 
-    /** Describes the first item that differs, or returns empty if all are equal. */
+    /** Whether the fingerprint has the item {@link #CORRECTION}. */
+    public boolean hasCorrection() {
+        return items.containsKey(CORRECTION);
+    }
+
+    /** Describes the first item that keeps {@code other} from continuing this fingerprint's steps, if there is one. */
     public Optional<String> describeFirstDifference(Fingerprint other) {
         return mismatch(other).map(Reason::english);
     }
 
     /** Like {@link #describeFirstDifference}, but returns a structured reason. */
     public Optional<Reason> mismatch(Fingerprint other) {
+        // The correction follows from the CPU and the precision, so a difference in those says more.
         return differingKeys(other)
+                .filter(name -> !name.equals(CORRECTION)
+                        || (hasCorrection() && differingKeys(other).count() == 1))
                 .findFirst()
                 .map(name -> ReasonCode.FINGERPRINT_DIFFERS.of(name, other.item(name), item(name)));
     }

@@ -22,7 +22,10 @@ final class Chapters {
     /** Whether the run had a worker before this coordinator started. */
     private final boolean resumed;
 
+    private final boolean mayLackCorrection;
+
     private Chapter chapter;
+    private boolean hasCorrectedWorker;
 
     Chapters(
             RunAssignment assignment,
@@ -32,6 +35,7 @@ final class Chapters {
         this.assignment = assignment;
         this.journal = journal;
         this.mismatchedWorkers = new MismatchedWorkers(assignment);
+        this.mayLackCorrection = onDisk.mayLackCorrection();
         this.chapter = reconcile(journalled, onDisk.chapter());
         this.resumed = chapter.fingerprint() != null || onDisk.lastRecordedStep() > 0;
     }
@@ -85,6 +89,35 @@ final class Chapters {
 
     MismatchedWorkers mismatchedWorkers() {
         return mismatchedWorkers;
+    }
+
+    /**
+     * Notes a worker's fingerprint, and returns whether the worker needs a new chapter only because it corrects the
+     * arithmetic of the recorded steps. A fork's replay stays in its chapter, and fails if a step differs.
+     */
+    boolean beginsCorrectedChapter(Fingerprint workerFingerprint) {
+        hasCorrectedWorker |= workerFingerprint.hasCorrection();
+        boolean begins = workerFingerprint.hasCorrection()
+                && mayDifferByCorrection()
+                && assignment.purpose() != RunAssignment.Purpose.REPLAY
+                && (chapter.fingerprint() == null
+                        || chapter.fingerprint().mismatch(workerFingerprint).isEmpty());
+        if (begins) {
+            mismatchedWorkers.corrects(workerFingerprint);
+        }
+        return begins;
+    }
+
+    private boolean mayDifferByCorrection() {
+        return mayLackCorrection
+                && (chapter.fingerprint() == null || !chapter.fingerprint().hasCorrection());
+    }
+
+    /** Adds the likely cause to the report of a step that does not repeat the ledger. */
+    Reason explain(Reason mismatch) {
+        return hasCorrectedWorker && mayDifferByCorrection()
+                ? mismatch.withDetail(ReasonCode.STEP_UNCORRECTED.of())
+                : mismatch;
     }
 
     /**

@@ -7,6 +7,7 @@ import java.util.Set;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.protocol.SlotProtocol.ToSlot;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.ClusterSpec.FingerprintMismatchPolicy;
 
 /**
@@ -18,6 +19,8 @@ final class MismatchedWorkers {
     private final Map<ActorRef<ToSlot>, Fingerprint> refused = new LinkedHashMap<>();
     private boolean chapterRequested;
     private long noMatchSinceNs = -1;
+    /** The fingerprint of a worker that corrects the run's arithmetic, or null. */
+    private Fingerprint corrected;
 
     MismatchedWorkers(RunAssignment assignment) {
         this.assignment = assignment;
@@ -26,6 +29,11 @@ final class MismatchedWorkers {
 
     void refused(ActorRef<ToSlot> slot, Fingerprint fingerprint) {
         refused.put(slot, fingerprint);
+    }
+
+    /** Notes a worker that differs from the run only by a correction, for which a chapter needs no request. */
+    void corrects(Fingerprint fingerprint) {
+        corrected = fingerprint;
     }
 
     /** Drops refused slots that no longer exist. */
@@ -41,6 +49,7 @@ final class MismatchedWorkers {
     /** Clears the request for a new chapter once it is fulfilled or proves unnecessary. */
     void clearRequest() {
         chapterRequested = false;
+        corrected = null;
     }
 
     void clear() {
@@ -50,6 +59,9 @@ final class MismatchedWorkers {
 
     /** @param matchingWorkers the number of available workers that have the run's fingerprint */
     ChapterRule.Decision decide(int matchingWorkers, long nowNs) {
+        if (corrected != null && matchingWorkers == 0) {
+            return new ChapterRule.Begin(corrected, ReasonCode.CHAPTER_CORRECTED.of());
+        }
         if (matchingWorkers > 0 || refused.isEmpty()) {
             noMatchSinceNs = -1;
         } else if (noMatchSinceNs < 0) {
@@ -65,6 +77,8 @@ final class MismatchedWorkers {
 
     /** Whether the run may still continue with the refused workers, in which case it must not fail yet. */
     boolean mayJoin() {
-        return !refused.isEmpty() && (chapterRequested || assignment.otherMachines() != FingerprintMismatchPolicy.WAIT);
+        return corrected != null
+                || (!refused.isEmpty()
+                        && (chapterRequested || assignment.otherMachines() != FingerprintMismatchPolicy.WAIT));
     }
 }

@@ -403,8 +403,9 @@ final class RunDriver implements CoordinatorPort {
 
     private void onRecorded(RunStorage.Outcome outcome) {
         if (outcome instanceof RunStorage.ReplayMismatch differs) {
-            if (!stateMachine.verdicts().onReplayMismatch(Reason.plain(differs.reason()), nowNs())) {
-                failWithoutSaving(Reason.plain(differs.reason()));
+            Reason mismatch = chapters.explain(Reason.plain(differs.reason()));
+            if (!stateMachine.verdicts().onReplayMismatch(mismatch, nowNs())) {
+                failWithoutSaving(mismatch);
             }
             return;
         }

@@ -90,6 +90,7 @@ record RunState(
                 folder.chapter(),
                 folder.validationMissing(),
                 other != null && other.lastGoodStep() < decided.lastGoodStep() ? other : decided,
-                rollback.audits());
+                rollback.audits(),
+                folder.mayLackCorrection());
     }
 }

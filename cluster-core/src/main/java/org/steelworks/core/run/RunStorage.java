@@ -36,6 +36,8 @@ public interface RunStorage {
      *     it
      * @param validationMissing whether the last recorded step still lacks its validation
      * @param requiredRollback why the run must roll back before it uses any state, or null
+     * @param mayLackCorrection whether a release without the {@linkplain Fingerprint#CORRECTION correction} may have
+     *     computed recorded steps
      */
     record History(
             long lastRecordedStep,
@@ -45,7 +47,30 @@ public interface RunStorage {
             Chapter chapter,
             boolean validationMissing,
             PendingRollback requiredRollback,
-            AuditRecord audits) {}
+            AuditRecord audits,
+            boolean mayLackCorrection) {
+        /** Creates the history of a run that only corrected releases have computed. */
+        public History(
+                long lastRecordedStep,
+                long published,
+                DataPlace data,
+                boolean hasPendingDataChanges,
+                Chapter chapter,
+                boolean validationMissing,
+                PendingRollback requiredRollback,
+                AuditRecord audits) {
+            this(
+                    lastRecordedStep,
+                    published,
+                    data,
+                    hasPendingDataChanges,
+                    chapter,
+                    validationMissing,
+                    requiredRollback,
+                    audits,
+                    false);
+        }
+    }
 
     /**
      * Describes applied data changes for the event log. A field is empty if there was no change of its kind.

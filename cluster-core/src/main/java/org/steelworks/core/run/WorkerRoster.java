@@ -262,6 +262,12 @@ final class WorkerRoster {
             refuse(slot, offered.member(), exclusion.get());
             return;
         }
+        if (chapters.beginsCorrectedChapter(offered.fingerprint())) {
+            // Nothing is wrong with the worker, so no event reports it. The new chapter claims its slot again.
+            machine.onExited(offered.member(), ReasonCode.CHAPTER_BEGINS.of(), nowNs());
+            excludeUntilCleared(slot, ReasonCode.CHAPTER_BEGINS.of());
+            return;
+        }
         boolean first = chapters.current().fingerprint() == null;
         Optional<Reason> difference = chapters.checkFingerprint(offered.fingerprint(), hasRecordedSteps);
         if (difference.isPresent()) {
@@ -349,6 +355,10 @@ final class WorkerRoster {
 
     void refuse(ActorRef<ToSlot> slot, Member member, Reason reason) {
         exclude(member, reason);
+        excludeUntilCleared(slot, reason);
+    }
+
+    private void excludeUntilCleared(ActorRef<ToSlot> slot, Reason reason) {
         slots.markRefused(slot, reason, nowNs());
         slot.tell(new SlotProtocol.Release(run, reason.english()));
     }

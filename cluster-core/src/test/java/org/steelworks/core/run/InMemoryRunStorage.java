@@ -58,6 +58,7 @@ final class InMemoryRunStorage implements RunStorage {
         int writers;
 
         int peakWriters;
+        boolean mayLackCorrection;
     }
 
     private final Disk disk;
@@ -88,7 +89,8 @@ final class InMemoryRunStorage implements RunStorage {
                     disk.chapter,
                     false,
                     disk.pendingRollback,
-                    disk.audits));
+                    disk.audits,
+                    disk.mayLackCorrection));
         }
     }
 

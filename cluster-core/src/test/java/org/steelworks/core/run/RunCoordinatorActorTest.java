@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
@@ -24,6 +25,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.database.JournalSchema;
 import org.steelworks.core.digest.Digest128;
@@ -505,6 +508,72 @@ class RunCoordinatorActorTest {
                 .anyMatch(reason -> reason.startsWith("the worker was refused: fingerprint item 'threads'"));
         worker(FINGERPRINT);
         awaitRunning(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldBeginAChapterUnaskedOnlyIfTheStepsMayLackTheCorrection(boolean mayLackCorrection) {
+        launch(2, 1);
+        worker(FINGERPRINT);
+        worker(FINGERPRINT);
+        awaitRunning(1);
+        advance(4);
+        awaitRecorded(3);
+        coordinator.tell(new RunCoordinator.SchedulerCommand(new RunCommand.Stop()));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Stopped(4));
+        kit.stop(coordinator, DEADLINE);
+        workers.forEach(worker -> worker.leave(kit));
+        synchronized (disk) {
+            disk.mayLackCorrection = mayLackCorrection;
+            disk.events.clear();
+        }
+
+        launch(2, 2);
+        ScriptedWorker first = worker(corrected());
+        worker(corrected());
+
+        await().atMost(DEADLINE).until(() -> first.eventLog.toString().contains("enter 3 from 4"));
+        advance(LAST_STEP);
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST_STEP));
+        Chapter chapter = withDiskLock(() -> disk.chapter);
+        List<RunNotice> events = withDiskLock(() -> List.copyOf(disk.events));
+        assertThat(events).extracting(RunNotice::type).doesNotContain(RunNotice.Type.EXPELLED, RunNotice.Type.FAULTY);
+        if (mayLackCorrection) {
+            assertThat(chapter)
+                    .isEqualTo(new Chapter(2, 4, corrected(), "bf16.single_columns was not known, now upcast"));
+            assertThat(events).extracting(RunNotice::reason).anyMatch(text -> text.contains("was corrected"));
+        } else {
+            assertThat(chapter.number()).isOne();
+        }
+    }
+
+    @Test
+    void shouldExplainAForksReplayOfStepsThatMayLackTheCorrection() {
+        synchronized (disk) {
+            disk.chapter = Chapter.first(FINGERPRINT);
+            disk.mayLackCorrection = true;
+            disk.replayMismatchStep = 3;
+        }
+        coordinator = kit.spawn(RunCoordinator.create(
+                assignment(2, 1).forReplay(),
+                new InMemoryRunStorage(disk),
+                feed(),
+                parent.getRef(),
+                Clock.systemUTC()));
+        worker(corrected());
+        worker(corrected());
+        awaitRunning(1);
+
+        advance(4);
+
+        assertThat(((RunUpdate.Failed) awaitEnd()).cause().english())
+                .contains("step 3 does not repeat the ledger", "no device is at fault");
+    }
+
+    private static Fingerprint corrected() {
+        Map<String, String> items = new HashMap<>(FINGERPRINT.items());
+        items.put(Fingerprint.CORRECTION, "upcast");
+        return new Fingerprint(items);
     }
 
     @Test

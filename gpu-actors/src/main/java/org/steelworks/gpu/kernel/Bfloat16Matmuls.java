@@ -1,7 +1,10 @@
 package org.steelworks.gpu.kernel;
 
+import java.util.List;
+import java.util.Map;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.tensor.Placement;
 
 /** Decides whether a model's bf16 matmuls run on fp32 copies of their operands. */
@@ -20,6 +23,20 @@ public final class Bfloat16Matmuls {
     static boolean areUpcast(ParameterTable table, CpuInfo cpu) {
         boolean ignoresStrides = !cpu.isArm() && !cpu.features().contains("amx_bf16");
         return !cpu.hasBf16() || (ignoresStrides && multipliesSingleColumns(table));
+    }
+
+    /**
+     * Whether a run would have wrong gradients without the upcast of single columns, as it had before release 0.4.0.
+     *
+     * @param items the items of the run's fingerprint, which may come from another machine
+     */
+    public static boolean needCorrection(ParameterTable table, Map<String, String> items) {
+        List<String> features = List.of(items.getOrDefault("cpu.vector", "").split(" "));
+        return Placement.HOST.device().equals(items.get("device"))
+                && TrainSpec.Precision.BF16_MIXED.key().equals(items.get("precision"))
+                && features.contains("avx512_bf16")
+                && !features.contains("amx_bf16")
+                && multipliesSingleColumns(table);
     }
 
     /**

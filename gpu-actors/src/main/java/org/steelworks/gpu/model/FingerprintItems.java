@@ -4,11 +4,13 @@ import java.util.List;
 import java.util.Map;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.OptimizerName;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.kernel.Bfloat16Matmuls;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.kernel.source.KernelEquivalences;
@@ -72,6 +74,9 @@ public final class FingerprintItems {
         items.put("gradient.squares", GradientMean.SQUARES_ORDER);
         items.put("precision", train.precision().key());
         items.put("micro_batch", train.microBatch() + "x" + length);
+        if (Bfloat16Matmuls.needCorrection(ParameterTable.of(model), items)) {
+            items.put(Fingerprint.CORRECTION, "upcast");
+        }
         return items;
     }
 }

@@ -3,6 +3,7 @@ package org.steelworks.gpu.kernel;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -39,6 +40,25 @@ class Bfloat16MatmulsTest {
                 .allMatch(table -> Bfloat16Matmuls.areUpcast(table, cpu) == wideOperands);
         assertThat(List.of(adapter(1), splitHead(61)))
                 .allMatch(table -> Bfloat16Matmuls.areUpcast(table, cpu) == singleColumns);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "cpu, bf16-mixed, avx2 avx512_bf16, true",
+        "cpu, fp32, avx2 avx512_bf16, false",
+        "cpu, bf16-mixed, amx_bf16 avx512_bf16, false",
+        "cpu, bf16-mixed, avx2, false",
+        "cpu, bf16-mixed, asimd bf16, false",
+        "cuda, bf16-mixed, avx2 avx512_bf16, false"
+    })
+    void shouldRecordTheCorrectionOnlyWhereItChangesGradients(
+            String device, String precision, String features, boolean singleColumns) {
+        Map<String, String> items = Map.of("device", device, "precision", precision, "cpu.vector", features);
+
+        assertThat(List.of(ParameterTable.of(MODEL), adapter(2), splitHead(60)))
+                .noneMatch(table -> Bfloat16Matmuls.needCorrection(table, items));
+        assertThat(List.of(adapter(1), splitHead(61)))
+                .allMatch(table -> Bfloat16Matmuls.needCorrection(table, items) == singleColumns);
     }
 
     @Test

@@ -237,6 +237,7 @@ public enum ReasonCode {
     CHAPTER_NOT_NEEDED("no new chapter begins while workers with the run's fingerprint are there"),
     CHAPTER_PENDING("a new chapter begins with such workers unless one with the run's fingerprint comes within {0} s"),
     CHAPTER_ASKED("a new chapter was asked for and no worker with the run's fingerprint has been there for {0} s"),
+    CHAPTER_CORRECTED("the run's bf16 arithmetic was corrected in release 0.4.0, so earlier steps may not repeat"),
     CHAPTER_BY_RECIPE(
             "cluster.other_machines is chapter and no worker with the run's fingerprint has" + " been there for {0} s"),
 
@@ -339,6 +340,8 @@ public enum ReasonCode {
     VERIFY_IMPOSSIBLE("no machine of the cluster can verify {0}: {1}"),
     STEPS_VERIFIED("steps {0} to {1} repeat the ledger, computed from step {2}"),
     STEP_DIFFERS("step {0} does not repeat the ledger: {1}"),
+    STEP_UNCORRECTED("releases before 0.4.0 computed wrong bf16 gradients for this model on this kind of CPU. If such a"
+            + " release computed the step, it cannot be repeated, and no device is at fault"),
     STEPS_DIFFER("steps {0} to {1}, computed from step {2}: {3}"),
     STEPS_SKIPPED("steps {0} to {1} are skipped"),
     STAGE_PROGRESS("stage {0} is job {1}, {2}"),

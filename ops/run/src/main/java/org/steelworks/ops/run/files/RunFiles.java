@@ -10,6 +10,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -65,6 +66,7 @@ import org.steelworks.ops.run.folder.FolderLock;
 import org.steelworks.ops.run.folder.RunDataFile;
 import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.recipe.FolderRecipe;
+import org.steelworks.ops.run.recipe.UncorrectedSteps;
 import org.steelworks.ops.run.start.InitialModelCopy;
 import org.steelworks.ops.run.start.RunTokenizer;
 
@@ -227,12 +229,24 @@ public final class RunFiles implements RunStorage {
             var unused = executor.scheduleWithFixedDelay(
                     () -> run(this::flushWhenDue), GROUP_CHECK_MS, GROUP_CHECK_MS, TimeUnit.MILLISECONDS);
             opened.complete(Done.getInstance());
+            Optional<UncorrectedSteps> uncorrected = UncorrectedSteps.of(folder.dir());
             if (replayedChapter != null) {
                 long saved = newest == null ? 0 : newest.step();
                 files.replayAfter(saved);
                 return new History(
-                        saved, saved, DataPlace.NONE, false, replayedChapter, false, null, AuditRecord.EMPTY);
+                        saved,
+                        saved,
+                        DataPlace.NONE,
+                        false,
+                        replayedChapter,
+                        false,
+                        null,
+                        AuditRecord.EMPTY,
+                        uncorrected.isPresent());
             }
+            uncorrected
+                    .flatMap(steps -> steps.warning(chapter(newest), folder.model()))
+                    .ifPresent(warning -> add(RunNotice.of(RunNotice.Type.WARNING, 0, "", -1, warning)));
             return new History(
                     files.lastRecordedStep(),
                     newest == null ? 0 : newest.step(),
@@ -241,7 +255,8 @@ public final class RunFiles implements RunStorage {
                     chapter(newest),
                     files.validationMissing(),
                     requiredRollback(audited),
-                    audited);
+                    audited,
+                    uncorrected.isPresent() && files.lastLedgerStep() > 0);
         });
     }
 

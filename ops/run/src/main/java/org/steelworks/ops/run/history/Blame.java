@@ -51,7 +51,7 @@ public record Blame(long step, List<ScoredSample> samples, List<Long> skip) {
                 Set<Long> blocks = outlierBlocks(
                         state, stepSamples.finder(), samples, run.spec().objective() == null);
                 if (recorded) {
-                    replay.requireMatch(state.next());
+                    replay.requireMatch(state, state.next());
                 }
                 return new Blame(step, List.copyOf(samples), stepSamples.samplesOf(blocks, step));
             });

@@ -28,6 +28,7 @@ import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.ForkSpec;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.ops.platform.version.BuildsFile;
 import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.files.AuditFile;
 import org.steelworks.ops.run.finetune.InitialWeights;
@@ -132,6 +133,7 @@ final class ForkFolder {
         Stream<Path> runFiles = Stream.of(
                         METRICS,
                         AuditFile.FILE,
+                        BuildsFile.FILE,
                         RunInputCopies.CONFIG,
                         InitialModelOrigin.FILE,
                         FirstArithmetic.FILE,
@@ -206,6 +208,7 @@ final class ForkFolder {
             Replay.Listener listener)
             throws IOException {
         AuditFile.inherit(parent.dir(), fork.step(), dir);
+        BuildsFile.inherit(parent.dir(), fork.step(), dir);
         StepPrefix ledger = StepFiles.prefix(parent, StepLedgerFile.FILE, fork.step());
         StepPrefix metrics = StepFiles.prefix(parent, METRICS, fork.step());
         if (metrics.chapter() != ledger.chapter()) {

@@ -30,6 +30,7 @@ import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.train.RunDevice;
 import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.recipe.UncorrectedSteps;
 
 /**
  * Recomputes a run's steps on one device, without a cluster, and compares them with the run's ledger. It does not
@@ -224,25 +225,36 @@ public final class LedgerReplay {
                             + part.chapter().number() + " and were skipped: "
                             + fingerprintMismatch.get(i).get());
                 } else {
-                    verdicts.add(replay(library, data, starts.get(i), fingerprintMismatch.get(i)));
+                    replay(library, data, starts.get(i), fingerprintMismatch.get(i))
+                            .ifPresent(verdicts::add);
                 }
             }
             return verdicts;
         }
     }
 
-    private Verdict replay(KernelLibrary library, RunData data, Start start, Optional<String> fingerprintMismatch)
+    /** Returns empty, after a note, for steps that differ because an earlier release computed them wrongly. */
+    private Optional<Verdict> replay(
+            KernelLibrary library, RunData data, Start start, Optional<String> fingerprintMismatch)
             throws IOException, InterruptedException {
         ReplayPlan.Part part = start.part();
         fingerprintMismatch.ifPresent(listener::note);
         DeviceThread.setNumThreads(run.threads(start.fingerprint()));
         try (Replay replay = new Replay(library, run, data, start.base(), start.fingerprint())) {
             ReplayRule.Differs differs = firstDifference(replay, part.from(), part.to());
-            String note =
-                    fingerprintMismatch.map(mismatch -> ". Note: " + mismatch).orElse("");
+            Optional<UncorrectedSteps> uncorrected = differs == null ? Optional.empty() : replay.uncorrectedSteps();
+            if (uncorrected.filter(UncorrectedSteps::certain).isPresent()) {
+                listener.note("steps " + part.from() + " to " + part.to() + " were skipped: "
+                        + uncorrected.get().explanation());
+                return Optional.empty();
+            }
+            String note = fingerprintMismatch
+                    .or(() -> uncorrected.map(UncorrectedSteps::explanation))
+                    .map(cause -> ". Note: " + cause)
+                    .orElse("");
             Reason difference =
                     differs == null ? null : ReasonCode.STEP_DIFFERS.of(differs.step(), differs.differences() + note);
-            return new Verdict(part.from(), part.to(), start.base().step(), difference);
+            return Optional.of(new Verdict(part.from(), part.to(), start.base().step(), difference));
         }
     }
 

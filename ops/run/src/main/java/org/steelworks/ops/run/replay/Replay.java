@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import org.steelworks.checkpoint.bucket.BucketGroup;
 import org.steelworks.checkpoint.bucket.BucketGroupWriter;
@@ -27,6 +28,7 @@ import org.steelworks.gpu.train.TrainStep;
 import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.files.StepRecords;
 import org.steelworks.ops.run.finetune.CompletionScorer;
+import org.steelworks.ops.run.recipe.UncorrectedSteps;
 
 /**
  * Replays a run step by step on one device. At a fork point, it switches to the fork's settings. Device thread only.
@@ -46,6 +48,7 @@ public final class Replay implements AutoCloseable {
     private final RecordedRun run;
     private final RunData data;
     private final Fingerprint fingerprint;
+    private final long baseStep;
     private List<String> overrides;
     private RunSetup setup;
     private RunDevice device;
@@ -59,6 +62,7 @@ public final class Replay implements AutoCloseable {
         this.run = run;
         this.data = data;
         this.fingerprint = fingerprint;
+        this.baseStep = base.step();
         this.step = base.step();
         this.appliedSteps = base.appliedSteps();
         open(base, RunStateSource::new);
@@ -141,6 +145,11 @@ public final class Replay implements AutoCloseable {
     /** This device's fingerprint. */
     public Fingerprint fingerprint() {
         return device.fingerprint();
+    }
+
+    /** Returns the steps of an earlier release that explain why this replay differs from the ledger, if any do. */
+    Optional<UncorrectedSteps> uncorrectedSteps() throws IOException {
+        return UncorrectedSteps.inReplay(run.dir(), baseStep, Optional.ofNullable(fingerprint), fingerprint());
     }
 
     /** Computes the next step and compares it with the ledger. */

@@ -205,15 +205,19 @@ public final class StepReplay {
             listener.onProgress(0, step - base);
         }
         while (replay.step() < step) {
-            requireMatch(replay.next());
+            requireMatch(replay, replay.next());
             listener.onProgress(replay.step() - base, step - base);
         }
     }
 
     /** Throws if a replayed step does not match the ledger. */
-    public void requireMatch(ReplayRule.Decision comparison) throws IOException {
+    public void requireMatch(Replay replay, ReplayRule.Decision comparison) throws IOException {
         if (comparison instanceof ReplayRule.Differs differs) {
-            throw new IOException(run.dir() + ": " + differs.reason() + ". The replay is not used. Steps up to "
+            throw new IOException(run.dir() + ": " + differs.reason()
+                    + replay.uncorrectedSteps()
+                            .map(steps -> ". Note: " + steps.explanation())
+                            .orElse("")
+                    + ". The replay is not used. Steps up to "
                     + (differs.step() - 1) + " can be rebuilt. " + describeNearestCheckpoints());
         }
     }
