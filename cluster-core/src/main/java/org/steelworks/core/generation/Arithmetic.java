@@ -32,10 +32,12 @@ public enum Arithmetic {
     /** GRPO's loss uses the policy and the reference at the sampling temperature. */
     V6,
     /** The loss of V6 with the update and the kernels of V4, for {@code train.kernels: libtorch}. */
-    V6_LIBTORCH;
+    V6_LIBTORCH,
+    /** The steps of V6, so only jobs record it. Their new fine-tuning runs get the validation rule {@code pooled}. */
+    V7;
 
     /** The version used for inference, and by default for new runs. */
-    public static final Arithmetic NEWEST = V6;
+    public static final Arithmetic NEWEST = V7;
 
     /** The newest version of the releases whose jobs record none. */
     public static final Arithmetic OF_EARLIER_JOBS = V5;
@@ -120,6 +122,11 @@ public enum Arithmetic {
         return isAtLeast(V6);
     }
 
+    /** Whether a job's new fine-tuning run has the validation rule {@code pooled} by default. */
+    public boolean poolsValidation() {
+        return isAtLeast(V7);
+    }
+
     /**
      * Runs before V3 did not record whether the LM head skipped masked tokens. This rule infers it and must never
      * change.
@@ -144,7 +151,7 @@ public enum Arithmetic {
             case V3 -> kind.imitatesAnswers() && !V2.skipsMaskedLogits(model) ? V3 : V2.forRun(model, objective);
             case V4 -> kind.imitatesAnswers() ? V4 : V3.forRun(model, objective);
             case V5 -> V5;
-            case V6 -> kind.hasRewards() ? V6 : V5;
+            case V6, V7 -> kind.hasRewards() ? V6 : V5;
             case V6_LIBTORCH -> kind.hasRewards() ? V6_LIBTORCH : V4.forRun(model, objective);
         };
     }

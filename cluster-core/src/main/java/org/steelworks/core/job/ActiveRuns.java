@@ -142,7 +142,16 @@ final class ActiveRuns {
 
     private Recipe read(Job job, List<String> options) throws IOException {
         Recipe recipe = launcher.read(new RecipeSource(job.recipe(), RECIPE_FILE, job.dir(), options), recipes);
-        return job.hasAutoKeys() ? recipe : AutoKeys.ofEarlierJob(recipe, Path.of(job.dir()));
+        return asAccepted(recipe, job);
+    }
+
+    /** Decides the open keys of a job that an earlier release accepted, as that release would have. */
+    static Recipe asAccepted(Recipe recipe, Job job) throws IOException {
+        Path dir = Path.of(job.dir());
+        if (!job.hasAutoKeys()) {
+            return AutoKeys.ofEarlierJob(recipe, dir);
+        }
+        return job.arithmetic().poolsValidation() ? recipe : AutoKeys.ofJobBeforePooling(recipe, dir);
     }
 
     /** Like {@link #recipe}, once the job's folder is as new as any copy of it. */

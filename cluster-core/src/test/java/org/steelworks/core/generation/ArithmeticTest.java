@@ -74,6 +74,9 @@ class ArithmeticTest {
 
     @ParameterizedTest
     @CsvSource({
+        "V7, grpo, auto, V6",
+        "V7, grpo, libtorch, V6_LIBTORCH",
+        "V7, sft, auto, V5",
         "V6, grpo, auto, V6",
         "V6, grpo, libtorch, V6_LIBTORCH",
         "V6, dpo, auto, V5",

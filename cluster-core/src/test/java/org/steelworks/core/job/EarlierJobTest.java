@@ -7,9 +7,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.TrainSpec.ValidationRule;
 
 /** The choices of a job that an earlier release accepted. {@code UpgradeSystemTest} runs such a job. */
 class EarlierJobTest {
@@ -50,6 +53,31 @@ class EarlierJobTest {
         start(recipe);
 
         assertThat(decide(ON_GPUS).resolvedYaml()).isEqualTo(recipe.resolvedYaml());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"V6, SPREAD", "V7, POOLED"})
+    void shouldValidateQueuedFineTuningAsItsReleaseDid(Arithmetic newest, ValidationRule expected) throws IOException {
+        Files.writeString(Files.createDirectory(folder.resolve("model")).resolve("config.json"), "{}");
+        Files.writeString(folder.resolve("rows.jsonl"), "{}");
+        Recipe recipe = Recipes.read(
+                "{kind: sft, model: {init: ./model}, data: {train: [{path: rows.jsonl}]},"
+                        + " train: {global_batch: 1, micro_batch: 1}}",
+                folder);
+        JobTable table = new JobTable();
+        table.apply(new JobEvent.SchedulerStarted(TestJob.FENCE, 0, "node", false, "node"));
+        Job job = table.find(new TestJob("sft-0001")
+                .dir(folder.resolve("run").toString())
+                .arithmetic(newest)
+                .submitTo(table));
+
+        Recipe queued = AutoKeys.withCurrentRule(ActiveRuns.asAccepted(recipe, job));
+        assertThat(queued.training().train().validationRule()).isEqualTo(expected);
+
+        start(queued);
+        assertThat(AutoKeys.isOpen(ActiveRuns.asAccepted(recipe, job), AutoKeys.VALIDATION_RULE))
+                .as("a run with steps has its own rule")
+                .isTrue();
     }
 
     @Test

@@ -16,6 +16,7 @@ final class TestJob {
     private int minWorkers = 1;
     private int maxWorkers = 4;
     private JobOwner owner;
+    private Arithmetic arithmetic = Arithmetic.NEWEST;
     private String group;
 
     /** @param id begins with the job's kind, such as {@code sft-0001} */
@@ -55,6 +56,11 @@ final class TestJob {
         return this;
     }
 
+    TestJob arithmetic(Arithmetic version) {
+        arithmetic = version;
+        return this;
+    }
+
     TestJob group(String name) {
         group = name;
         return this;
@@ -81,7 +87,7 @@ final class TestJob {
                 group,
                 false,
                 true,
-                Arithmetic.NEWEST));
+                arithmetic));
         return new JobId(id);
     }
 }

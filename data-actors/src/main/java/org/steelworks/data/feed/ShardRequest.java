@@ -76,9 +76,9 @@ public record ShardRequest(
 
         /** Returns the order whose first samples a validation scores. */
         SampleOrder order(DataLedger ledger) {
-            return rule == TrainSpec.ValidationRule.SPREAD
-                    ? SampleOrder.spread(ledger, samples(ledger.blocks()))
-                    : SampleOrder.sequential(ledger);
+            return rule == TrainSpec.ValidationRule.FIRST
+                    ? SampleOrder.sequential(ledger)
+                    : SampleOrder.spread(ledger, samples(ledger.blocks()));
         }
 
         /** Returns the number of batches that covers all blocks, up to the recipe's limit. */

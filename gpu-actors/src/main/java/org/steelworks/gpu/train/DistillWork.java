@@ -85,10 +85,16 @@ record DistillWork(
         return spec().samplesAnswers() && examples(samples).stream().noneMatch(MarkedExample::hasAnswer);
     }
 
-    /** Returns the mean divergence on the student's greedy answers. The weights must be loaded. */
-    double greedyDivergence(int[] samples, DeviceVectors weights, BooleanSupplier cancelFlag) {
+    /** Whether a validation's micro-batch has a bare prompt, which the student answers. */
+    boolean hasBarePrompts(int[] samples) {
+        return spec().samplesAnswers() && !examples(samples).stream().allMatch(MarkedExample::hasAnswer);
+    }
+
+    /** Returns the mean divergence on the student's greedy answers to the bare prompts. The weights must be loaded. */
+    MicroBatchLoss greedyDivergence(int[] samples, DeviceVectors weights, BooleanSupplier cancelFlag) {
         BooleanSupplier cancelled = DeviceProgress.countingPolls(cancelFlag);
         List<Draw> draws = examples(samples).stream()
+                .filter(example -> !example.hasAnswer())
                 .map(example -> new Draw(example, Sampling.GREEDY))
                 .toList();
         Passes passes = generate(draws, weights, cancelled);
@@ -98,7 +104,8 @@ record DistillWork(
                 sum += decoder.compare(divergence, weights, cancelled).divergence();
             }
         }
-        return sum / targets(passes);
+        long targets = targets(passes);
+        return new MicroBatchLoss(sum / targets, sum, targets);
     }
 
     private DistillSpec spec() {

@@ -56,7 +56,7 @@ record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> ref
                     .evaluate(decoder.tokenScores(rows, weights, cancelled))
                     .loss();
         }
-        return sum / setup.train().microBatch();
+        return sum / pairCount(samples);
     }
 
     /**

@@ -92,7 +92,7 @@ public final class RunDevice implements AutoCloseable {
 
     private final int validationSequences;
 
-    /** The number of distinct samples in a validation that weighs batches by their targets, otherwise 0. */
+    /** The number of distinct samples in a validation that takes one mean over all batches, otherwise 0. */
     private final long weightedSamples;
 
     private final int ignoreIndex;
@@ -219,7 +219,8 @@ public final class RunDevice implements AutoCloseable {
         this.validationSequences = train.microBatch();
         this.ignoreIndex = train.ignoreIndex();
         this.hasLossMask = setup.traits().kind().isFineTuning();
-        boolean weighsTargets = !hasLossMask && train.validationRule() == TrainSpec.ValidationRule.SPREAD;
+        boolean weighsTargets = train.validationRule() == TrainSpec.ValidationRule.POOLED
+                || (!hasLossMask && train.validationRule() == TrainSpec.ValidationRule.SPREAD);
         this.weightedSamples = weighsTargets ? setup.validationSamples() : 0;
         this.validationLoss =
                 CausalLmLoss.validation(train, hasLossMask || weighsTargets ? ignoreIndex : MicroBatch.NO_IGNORE_INDEX);
@@ -415,28 +416,39 @@ public final class RunDevice implements AutoCloseable {
     public ValidationLosses.Batch validationLoss(int index, int[] samples, BooleanSupplier cancelled) {
         loadReference();
         weights.load();
+        // The feed fills the last batch with samples that earlier batches had. A weighted validation leaves them out.
+        boolean weighted = weightedSamples > 0;
+        int rows = weighted
+                ? (int) Math.min(validationSequences, weightedSamples - (long) index * validationSequences)
+                : validationSequences;
+        int[] scored = Arrays.copyOf(samples, samples.length / validationSequences * rows);
         if (dpo != null) {
-            return new ValidationLosses.Batch(dpo.loss(samples, weights, cancelled), 1);
+            return new ValidationLosses.Batch(dpo.loss(scored, weights, cancelled), weighted ? rows : 1);
         }
         if (grpo != null) {
-            return new ValidationLosses.Batch(grpo.reward(samples, weights, cancelled), 1);
+            return new ValidationLosses.Batch(grpo.reward(scored, weights, cancelled), weighted ? rows : 1);
         }
-        if (distill != null && distill.hasOnlyPrompts(samples)) {
-            return new ValidationLosses.Batch(distill.greedyDivergence(samples, weights, cancelled), 1);
-        }
-        MicroBatch batch =
-                hasLossMask ? MicroBatch.ofExamples(samples, validationSequences) : validationBlocks(index, samples);
-        MicroBatchLoss loss = decoder.loss(batch, weights, validationLoss, cancelled);
-        return new ValidationLosses.Batch(loss.value(), weightedSamples > 0 ? loss.targetCount() : 1);
+        MicroBatchLoss loss = tokenLoss(scored, rows, cancelled);
+        return new ValidationLosses.Batch(loss.value(), weighted ? loss.targetCount() : 1);
     }
 
-    /** The feed fills the last batch with samples that earlier batches had. A weighted validation leaves them out. */
-    private MicroBatch validationBlocks(int index, int[] samples) {
-        int blockLength = samples.length / validationSequences;
-        int rows = weightedSamples == 0
-                ? validationSequences
-                : (int) Math.min(validationSequences, weightedSamples - (long) index * validationSequences);
-        return MicroBatch.ofBlocks(Arrays.copyOf(samples, rows * blockLength), rows, blockLength - 1);
+    /** An unweighted validation scores bare prompts only in a batch without any answer. */
+    private MicroBatchLoss tokenLoss(int[] samples, int rows, BooleanSupplier cancelled) {
+        if (!hasLossMask) {
+            MicroBatch blocks = MicroBatch.ofBlocks(samples, rows, samples.length / rows - 1);
+            return decoder.loss(blocks, weights, validationLoss, cancelled);
+        }
+        if (distill != null && distill.hasOnlyPrompts(samples)) {
+            return distill.greedyDivergence(samples, weights, cancelled);
+        }
+        MicroBatchLoss answers = decoder.loss(MicroBatch.ofExamples(samples, rows), weights, validationLoss, cancelled);
+        if (distill == null || weightedSamples == 0 || !distill.hasBarePrompts(samples)) {
+            return answers;
+        }
+        MicroBatchLoss prompts = distill.greedyDivergence(samples, weights, cancelled);
+        double sum = answers.sum() + prompts.sum();
+        long targets = answers.targetCount() + prompts.targetCount();
+        return new MicroBatchLoss(sum / targets, sum, targets);
     }
 
     /**

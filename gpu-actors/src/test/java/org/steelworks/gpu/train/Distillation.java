@@ -69,7 +69,7 @@ final class Distillation implements AutoCloseable {
     }
 
     double greedyDivergence(int[] samples) {
-        return work.greedyDivergence(samples, weights, () -> false);
+        return work.greedyDivergence(samples, weights, () -> false).value();
     }
 
     @Override

@@ -27,6 +27,7 @@ public final class AutoKeys {
 
     private static final int QWEN_PADDING = 151_643;
     private static final Origin RUN_ORIGIN = new Origin(Origin.Kind.DERIVED, "from the run that is resumed");
+    private static final Origin EARLIER_JOB_ORIGIN = new Origin(Origin.Kind.DERIVED, "for a job of an earlier release");
 
     private AutoKeys() {}
 
@@ -68,7 +69,9 @@ public final class AutoKeys {
 
     /** Gives a new run the current validation rule, unless the recipe names one. */
     public static Recipe withCurrentRule(Recipe recipe) {
-        return withRule(recipe, ValidationRule.SPREAD, new Origin(Origin.Kind.DERIVED, "for a new run"));
+        // The two rules are equal in pretraining, which keeps the name that its earlier runs have.
+        ValidationRule rule = recipe.spec().kind().isFineTuning() ? ValidationRule.POOLED : ValidationRule.SPREAD;
+        return withRule(recipe, rule, new Origin(Origin.Kind.DERIVED, "for a new run"));
     }
 
     /**
@@ -114,6 +117,18 @@ public final class AutoKeys {
         return decided ? recipe : withEarlierChoices(recipe);
     }
 
+    /**
+     * Gives a job that a release without the rule {@code pooled} accepted the rule of that release. A fork and a run with
+     * steps have theirs already. A pipeline's stages are jobs of their own. Blocks on disk I/O.
+     */
+    public static Recipe ofJobBeforePooling(Recipe recipe, Path dir) {
+        return recipe.spec().kind().isFineTuning()
+                        && recipe.training().fork() == null
+                        && !RunInputCopies.hasStarted(dir)
+                ? withRule(recipe, ValidationRule.SPREAD, EARLIER_JOB_ORIGIN)
+                : recipe;
+    }
+
     private static boolean recordsEarlierKernels(Path run) throws IOException {
         return Files.exists(run.resolve(RunInputCopies.RECIPE))
                 && Kernels.LIBTORCH
@@ -122,10 +137,9 @@ public final class AutoKeys {
     }
 
     private static Recipe withEarlierChoices(Recipe recipe) {
-        Origin origin = new Origin(Origin.Kind.DERIVED, "for a job of an earlier release");
         Recipe decided = decide(
-                withRule(recipe, ValidationRule.FIRST, origin),
-                new Setting(KERNELS, Kernels.LIBTORCH.key(), origin),
+                withRule(recipe, ValidationRule.FIRST, EARLIER_JOB_ORIGIN),
+                new Setting(KERNELS, Kernels.LIBTORCH.key(), EARLIER_JOB_ORIGIN),
                 train -> train.withKernels(Kernels.LIBTORCH));
         return new Recipe(
                 decided.spec(),

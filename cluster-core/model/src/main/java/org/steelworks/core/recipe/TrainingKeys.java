@@ -165,14 +165,20 @@ final class TrainingKeys {
                 builtIn(20_000L),
                 TRAINING,
                 "Validation interval in steps; 0: never.");
-        key("train.validate_batches", COUNT, builtIn(100L), TRAINING, "Micro-batches per validation.");
+        key(
+                "train.validate_batches",
+                COUNT,
+                builtIn((long) TrainSpec.DEFAULT_VALIDATE_BATCHES),
+                TRAINING,
+                "Micro-batches per validation.");
         key(
                 AutoKeys.VALIDATION_RULE,
-                new ScalarTypes.Choice(List.of(AutoKeys.AUTO, "spread", "first")),
+                new ScalarTypes.Choice(List.of(AutoKeys.AUTO, "pooled", "spread", "first")),
                 builtIn(AutoKeys.AUTO),
                 TRAINING,
-                "spread: samples from the whole validation set, without ignored targets; first: its first samples, with"
-                        + " padding; auto: spread for a new run. A resumed run keeps its rule.");
+                "pooled: one mean over samples from the whole validation set, without ignored targets; spread: the same,"
+                        + " but fine-tuning averages over micro-batches; first: the first samples, with padding; auto:"
+                        + " pooled for new fine-tuning, spread for new pretraining. A resumed run keeps its rule.");
         key(
                 "train.recompute_layers",
                 COUNT_OR_ZERO,

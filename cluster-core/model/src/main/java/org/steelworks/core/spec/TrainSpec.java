@@ -54,6 +54,9 @@ public record TrainSpec(
     /** The {@code ignoreIndex} that matches no token. */
     public static final int IGNORE_NOTHING = -100;
 
+    /** The default of {@code train.validate_batches}. */
+    public static final int DEFAULT_VALIDATE_BATCHES = 100;
+
     /**
      * The optimizer settings.
      *
@@ -182,7 +185,12 @@ public record TrainSpec(
          */
         SPREAD,
         /** The first samples, and the mean of the micro-batch means. Pretraining also scores padding. */
-        FIRST
+        FIRST,
+        /**
+         * The samples of {@link #SPREAD}, each counted once. Fine-tuning also takes one mean over all learnt tokens, pairs
+         * or prompts, however they are batched.
+         */
+        POOLED
     }
 
     /** The device for the forward and backward passes. Optimizer state always stays on the host. */

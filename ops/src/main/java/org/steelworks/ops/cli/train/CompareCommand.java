@@ -125,8 +125,8 @@ public final class CompareCommand implements Callable<Integer> {
                     .getErr()
                     .println(
                             "warning: the runs used different validation rules (" + AutoKeys.VALIDATION_RULE
-                                    + "), so their validation results are not comparable: spread scores the whole held-out set without"
-                                    + " padding, and first scores its first samples with padding. Score the models on the same data with steel eval");
+                                    + "), so their validation results are not comparable: pooled takes one mean over the held-out set,"
+                                    + " spread averages over micro-batches in fine-tuning, and first scores the first samples with padding. Score the models on the same data with steel eval");
         }
         if (svg != null) {
             Files.writeString(svg, new LineChart(metric + " over steps", curves).standalone());

@@ -12,6 +12,7 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.cli.recipe.MaxEpochsRule;
 import org.steelworks.ops.run.data.SourceEpochs;
 import org.steelworks.ops.run.recipe.RunRecipes;
+import org.steelworks.ops.run.recipe.SettingsRule;
 import org.steelworks.ops.testkit.TinyModel;
 
 /**
@@ -83,6 +84,26 @@ class TrainingRulesTest {
         assertThat(MaxEpochsRule.advice(50, 10, SourceEpochs.of(50, 10, sets))).isEmpty();
         assertThat(MaxEpochsRule.advice(
                         50_000, 10, SourceEpochs.of(50_000, 10, List.of(new SourceEpochs.Source("/unknown", 1, 0)))))
+                .isEmpty();
+    }
+
+    @Test
+    void shouldWarnIfTheDefaultLimitMakesAValidationDependOnTheMicroBatch() {
+        TrainSpec train = TrainSpec.builder()
+                .steps(1)
+                .globalBatch(2)
+                .microBatch(2)
+                .optimizer(new TrainSpec.Optimizer(0.004, 0.9, 0.95, 1e-8, 0.1, List.of(), 1))
+                .validateEvery(1)
+                .validateBatches(100)
+                .validationRule(TrainSpec.ValidationRule.POOLED)
+                .build();
+
+        assertThat(SettingsRule.checkValidationLimit(train, 251).orElseThrow().text())
+                .contains("200 of 251", "Set it to 126");
+        assertThat(SettingsRule.checkValidationLimit(train, 200)).isEmpty();
+        assertThat(SettingsRule.checkValidationLimit(
+                        train.toBuilder().validateBatches(5).build(), 251))
                 .isEmpty();
     }
 }

@@ -12,11 +12,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.TinyRun;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Tests periodic validation with real processes. */
 @Timeout(900)
@@ -62,6 +64,32 @@ class ValidationSystemTest {
         assertThat(losses.get(5L)).isLessThan(losses.get(0L));
         assertThat(validationLosses(twoWorkerRun)).isEqualTo(losses);
         assertThat(twoWorkerRun.resolve("plots/validation_loss.svg")).isRegularFile();
+    }
+
+    /** Both runs score the same 6 of 11 rows, and the second has a worker without a batch. */
+    @Test
+    void sftValidationLossIsIndependentOfTheMicroBatch() throws IOException {
+        TinyModel.write(folder.resolve("model"));
+        for (String name : List.of("train", "held")) {
+            Files.write(
+                    folder.resolve(name + ".jsonl"),
+                    IntStream.range(0, 11)
+                            .mapToObj(i -> "{\"prompt\": \"%s %d?\", \"completion\": \"%s\"}"
+                                    .formatted(name, i, "low ".repeat(1 + i * i % 13)))
+                            .toList());
+        }
+        String recipe = "{kind: sft, model: {init: ./model}, data: {train: [{path: train.jsonl}],"
+                + " validation: [{path: held.jsonl}], sequence_length: 160},"
+                + " train: {steps: 1, global_batch: 12, precision: fp32, micro_batch: %d, validate_batches: %d}}";
+        Path single = folder.resolve("single");
+        Path batched = folder.resolve("batched");
+        train(Files.writeString(folder.resolve("1.yaml"), recipe.formatted(1, 6)), single, 1, "train.seed=1");
+        train(Files.writeString(folder.resolve("6.yaml"), recipe.formatted(6, 1)), batched, 2, "train.seed=1");
+
+        assertThat(single.resolve("recipe.resolved.yaml")).content().contains("validation_rule: pooled");
+        // Another batch shape rounds fp32 products differently, by about 1e-6 of a loss near 6.
+        assertThat(validationLosses(batched).get(0L))
+                .isCloseTo(validationLosses(single).get(0L), within(1e-5));
     }
 
     private Path recipe(String validation, int batches) throws IOException {

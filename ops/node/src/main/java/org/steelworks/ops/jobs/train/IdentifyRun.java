@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
@@ -72,11 +73,17 @@ record IdentifyRun(
         if (tokens instanceof RunTokens.FromShards found && found.description().tokenizer() != null) {
             RunTokenizer.ensureCopied(Path.of(found.description().tokenizer()), dir);
         }
+        Optional<SettingsRule.Warning> limit = listing.validation() == null
+                ? Optional.empty()
+                : SettingsRule.checkValidationLimit(
+                        decided.train(), listing.validation().blocks());
         return new Identity(
                 tokens.recipe(),
                 decided,
                 state.digests(),
-                tokens.warnings().stream().map(SettingsRule.Warning::text).toList());
+                Stream.concat(tokens.warnings().stream(), limit.stream())
+                        .map(SettingsRule.Warning::text)
+                        .toList());
     }
 
     /** A data node may have downloaded the shards alone. Without their tokenizer the run still starts, with a warning. */

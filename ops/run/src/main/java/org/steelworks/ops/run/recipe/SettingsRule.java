@@ -67,6 +67,23 @@ public final class SettingsRule {
         }
     }
 
+    /** Warns if the default limit leaves out held-out samples, because the micro-batch then decides which are scored. */
+    public static Optional<Warning> checkValidationLimit(TrainSpec train, long heldOutSamples) {
+        long scored = (long) train.validateBatches() * train.microBatch();
+        if (train.validationRule() != TrainSpec.ValidationRule.POOLED
+                || train.validateEvery() == 0
+                || train.validateBatches() != TrainSpec.DEFAULT_VALIDATE_BATCHES
+                || scored >= heldOutSamples) {
+            return Optional.empty();
+        }
+        return Optional.of(new Warning(
+                "train.validate_batches",
+                "a validation scores " + scored + " of " + heldOutSamples
+                        + " held-out samples, and another train.micro_batch would score others",
+                "Set it to " + (heldOutSamples + train.microBatch() - 1) / train.microBatch()
+                        + " to score all, or keep its product with train.micro_batch equal in runs that you compare"));
+    }
+
     /** Warns of {@code no_decay} patterns without effect. Recipes share such lists between models, so they are valid. */
     public static Optional<Warning> checkNoDecay(TrainSpec train, ParameterTable table) {
         List<String> names = table.parameters().stream().map(Parameter::name).toList();
