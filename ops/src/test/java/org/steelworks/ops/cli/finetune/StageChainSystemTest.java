@@ -61,19 +61,22 @@ class StageChainSystemTest {
         // The loss is ln 2 only if the policy starts as its reference.
         Path dpo = train("dpo", "dpo", sft, "pairs.jsonl}]", "dpo: {beta: 1, reference: sft}");
         assertThat(Steel.metric(dpo, 1, "loss")).isCloseTo(Math.log(2), within(ROUNDING));
-        assertThat(example("dpo").path("ids")).isEqualTo(answer.path("ids"));
+        // A pair has nothing after its end token.
+        assertThat(answer.path("ids"))
+                .startsWith(Steel.JSON.treeToValue(example("dpo").path("ids"), JsonNode[].class));
 
         Path handedOver = method.contains("0") ? export("dpo-export", dpo) : export("dpo-adapter", dpo, "--adapter");
         Path student = train("student", "sft", handedOver, "answers.jsonl}]", "distill: {teacher: sft, weight: 0.5}");
-        assertThat(Steel.metric(student, 1, "cross_entropy")).isCloseTo(loss(dpo, answer), within(ROUNDING));
-        assertThat(example("student").path("labels")).isEqualTo(answer.path("labels"));
+        assertThat(Steel.metric(student, 1, "cross_entropy"))
+                .isCloseTo(loss(dpo, example("student")), within(ROUNDING));
+        assertThat(example("student").path("ids")).isEqualTo(answer.path("ids"));
 
         Path mean = export("mean", student, "--average-with", dpo);
         Path exported = export("exported", mean);
         assertThat(loss(exported, answer)).isCloseTo(loss(mean, answer), within(ROUNDING));
         Path again = train("again", "sft", exported, "answers.jsonl}]", "");
-        assertThat(Steel.metric(again, 1, "loss")).isCloseTo(loss(mean, answer), within(ROUNDING));
-        assertThat(example("again").path("labels")).isEqualTo(answer.path("labels"));
+        assertThat(Steel.metric(again, 1, "loss")).isCloseTo(loss(mean, example("again")), within(ROUNDING));
+        assertThat(example("again").path("ids")).isEqualTo(answer.path("ids"));
 
         List<Path> stages = List.of(base, sft, dpo, student, mean, again);
         for (int i = 1; i < stages.size(); i++) {
