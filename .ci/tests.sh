@@ -254,6 +254,9 @@ Give --slice K, or give -Dtest without --long: it includes the class's long test
     if [ "$mode" = long ] && long_rows | rows_use "$home" S3Server; then
         "$home/.ci/s3-tools" >/dev/null || fail "SeaweedFS could not be installed"
     fi
+    if [ "$mode" = long ] && long_rows | rows_use "$home" LlamaServer; then
+        "$home/.ci/llama-cpp" >/dev/null || fail "llama.cpp could not be installed"
+    fi
     if [ "$mode" = long ] && long_rows | rows_use "$home" ControlPlane; then
         "$home/.ci/kubernetes-tools" >/dev/null || fail "Helm and Kubernetes could not be installed"
     fi

@@ -6,9 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.Callable;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.steelworks.checkpoint.huggingface.Nf4Source;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.digest.Digest128;
@@ -96,9 +99,22 @@ public final class LanguageModel implements AutoCloseable {
      */
     public static LanguageModel load(ModelChoice choice, ModelDevice modelDevice, Consumer<ModelSize> memoryCheck)
             throws IOException {
+        return load(choice, modelDevice, memoryCheck, choice.nf4() ? Nf4Source::new : (table, source) -> source);
+    }
+
+    /** Loads a model whose matrices are rounded to some bits, to measure what that does to it. */
+    public static LanguageModel loadRounded(ModelChoice choice, ModelDevice modelDevice, int bits) throws IOException {
+        return load(choice, modelDevice, size -> {}, (table, source) -> new RoundedWeights(table, source, bits));
+    }
+
+    private static LanguageModel load(
+            ModelChoice choice,
+            ModelDevice modelDevice,
+            Consumer<ModelSize> memoryCheck,
+            BiFunction<ParameterTable, WeightSource, WeightSource> change)
+            throws IOException {
         try (ModelFolder folder = ModelFolder.open(choice.path(), choice.base())) {
-            WeightSource weights =
-                    choice.nf4() ? new Nf4Source(ParameterTable.of(folder.spec()), folder.source()) : folder.source();
+            WeightSource weights = change.apply(ParameterTable.of(folder.spec()), folder.source());
             ModelSize size = ModelSize.of(folder, weights, modelDevice);
             memoryCheck.accept(size);
             Optional<Tokenizer> loadedTokenizer = openTokenizer(folder, choice.tokenizer());
@@ -296,6 +312,21 @@ public final class LanguageModel implements AutoCloseable {
         return onDevice("logits", () -> {
             ensureCapacity(ids.length);
             return decoder.prefillAll(ids, -1, cancelled).logits();
+        });
+    }
+
+    /**
+     * Continues a prompt with tokens that the caller chooses, as far as the context allows.
+     *
+     * @param choose returns the next token for its logits, or empty to end. It is called on the device thread
+     */
+    public void follow(int[] prompt, int maxTokens, Function<float[], OptionalInt> choose) {
+        checkLength(prompt.length);
+        int capacity = BatchGenerator.capacity(spec, prompt.length, maxTokens);
+        onDevice("logits", () -> {
+            ensureCapacity(capacity);
+            decoder.follow(prompt, capacity, choose);
+            return null;
         });
     }
 

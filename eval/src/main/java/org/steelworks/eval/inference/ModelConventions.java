@@ -200,6 +200,12 @@ public final class ModelConventions {
         return GenerationDefaults.of(settings.generation.filter(unused -> !settings.isCheckpoint));
     }
 
+    /** The defaults for sampling that an export of this model has. */
+    public GenerationDefaults exportedSampling() {
+        return GenerationDefaults.of(
+                settings.generation.or(() -> settings.spec.map(InferenceDefaults::pretrainedConfig)));
+    }
+
     /**
      * Returns a spec of this model with token ids that fit the tokenizer. A run that did not take its ids from shards has
      * those of its {@code config.json}, or its family's defaults, which may be ordinary tokens.

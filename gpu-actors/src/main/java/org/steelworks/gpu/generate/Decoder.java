@@ -2,7 +2,9 @@ package org.steelworks.gpu.generate;
 
 import java.util.Collection;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
@@ -47,6 +49,29 @@ public interface Decoder<S> {
 
     /** Empties the prefix cache. */
     void clear();
+
+    /**
+     * Prefills a prompt, feeds the tokens that {@code choose} returns for the logits, and releases the sequence to the
+     * prefix cache. It ends with an empty choice, or at the capacity.
+     */
+    default void follow(int[] prompt, int capacity, Function<float[], OptionalInt> choose) {
+        S sequence = open(prompt, capacity, -1);
+        try {
+            float[] logits = null;
+            while (logits == null) {
+                logits = prefill(sequence, List.of(), () -> false).logits;
+            }
+            OptionalInt next = choose.apply(logits);
+            for (int length = prompt.length; length < capacity && next.isPresent(); length++) {
+                next = choose.apply(
+                        step(List.of(sequence), new int[] {next.getAsInt()}, 1).get(0));
+            }
+        } catch (RuntimeException e) {
+            discard(sequence);
+            throw e;
+        }
+        finish(sequence);
+    }
 
     /** Prefills a whole prompt and then releases its sequence to the prefix cache. */
     default PrefillResult prefillAll(int[] prompt, int topLogProbs, BooleanSupplier cancelled) {

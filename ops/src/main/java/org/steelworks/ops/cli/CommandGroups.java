@@ -40,6 +40,7 @@ final class CommandGroups {
               serve       Serve models with an OpenAI-compatible API and a chat page
               eval        Score a model on benchmarks or on your own examples
               export      Write a Hugging Face folder or a GGUF file
+              check       Check that llama.cpp, Ollama or vLLM runs your model
 
             Clusters
               up          Start a cluster on this machine, with a dashboard
@@ -72,7 +73,17 @@ final class CommandGroups {
         groups.put("Training", List.of("train", "continue", "fork", "blame", "compare", "track", "config", "bench"));
         groups.put(
                 "Models",
-                List.of("generate", "sample", "chat", "serve", "eval", "export", "logits", "checkpoint", "ledger"));
+                List.of(
+                        "generate",
+                        "sample",
+                        "chat",
+                        "serve",
+                        "eval",
+                        "export",
+                        "check",
+                        "logits",
+                        "checkpoint",
+                        "ledger"));
         groups.put(
                 "Cluster",
                 List.of(

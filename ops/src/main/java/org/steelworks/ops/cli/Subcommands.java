@@ -43,6 +43,7 @@ import org.steelworks.ops.cli.lab.BenchCommand;
 import org.steelworks.ops.cli.lab.DrillCommand;
 import org.steelworks.ops.cli.lab.LabCommand;
 import org.steelworks.ops.cli.model.ChatCommand;
+import org.steelworks.ops.cli.model.CheckCommand;
 import org.steelworks.ops.cli.model.EvalCommand;
 import org.steelworks.ops.cli.model.ExportCommand;
 import org.steelworks.ops.cli.model.GenerateCommand;
@@ -99,6 +100,7 @@ final class Subcommands {
         classes.put("serve", ServeCommand.class);
         classes.put("eval", EvalCommand.class);
         classes.put("export", ExportCommand.class);
+        classes.put("check", CheckCommand.class);
         classes.put("logits", LogitsCommand.class);
         classes.put("checkpoint", CheckpointCommand.class);
         classes.put("ledger", LedgerCommand.class);

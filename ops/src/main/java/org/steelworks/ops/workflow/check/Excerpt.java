@@ -1,0 +1,19 @@
+package org.steelworks.ops.workflow.check;
+
+import org.steelworks.data.finetune.row.InputReport;
+
+/** Shortens text from a server or a model for one line of a terminal. */
+final class Excerpt {
+    private static final int MAX_CHARACTERS = 160;
+
+    private Excerpt() {}
+
+    /** Returns the text in quotes, with its control characters escaped. */
+    static String of(String text) {
+        boolean isLong = text.codePointCount(0, text.length()) > MAX_CHARACTERS;
+        return '"'
+                + InputReport.escapeControlCharacters(
+                        isLong ? text.substring(0, text.offsetByCodePoints(0, MAX_CHARACTERS)) + "…" : text)
+                + '"';
+    }
+}

@@ -1,0 +1,92 @@
+package org.steelworks.ops.workflow.check;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.function.Consumer;
+import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelChoice;
+import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.eval.source.CustomExamples;
+
+/**
+ * Compares a server with this process's own computation of a model.
+ *
+ * @param rows the user's examples, which may be empty
+ * @param bits the server's bits for each weight, if the user has given them
+ */
+public record ServerCheck(
+        ModelChoice choice,
+        ModelDevice device,
+        ModelServer server,
+        List<CustomExamples.Question> rows,
+        OptionalDouble bits) {
+    /** As in {@code steel eval}, an answer may have twice the tokens of its reference and this margin. */
+    private static final int MARGIN_TOKENS = 32;
+
+    /** @param progress receives a line before each request, and the model's notes */
+    public CheckReport run(Consumer<String> progress, Consumer<String> notes) throws IOException {
+        List<Observation> observations = new ArrayList<>();
+        boolean usesCpuDecoder;
+        String name;
+        int skippedRows = 0;
+        try (LanguageModel model = LanguageModel.load(choice, device)) {
+            model.notes().forEach(notes);
+            name = model.name();
+            usesCpuDecoder = model.size().usesCpuDecoder();
+            Observer observer = new Observer(model, server);
+            List<Probe> probes = probes(model);
+            for (int i = 0; i < probes.size(); i++) {
+                progress.accept("checking request " + (i + 1) + " of " + probes.size());
+                Optional<Observation> seen = observer.observe(probes.get(i));
+                seen.ifPresent(observations::add);
+                skippedRows += seen.isEmpty() && probes.get(i).row().isPresent() ? 1 : 0;
+            }
+        }
+        if (observations.isEmpty()) {
+            throw new IOException("the context of " + name + " is too short for the requests of a check");
+        }
+        if (skippedRows > 0) {
+            notes.accept("warning: " + skippedRows
+                    + " rows do not fit the model's context or chat template, and are left out");
+        }
+        List<Trace> traces = observations.stream().map(Observation::trace).toList();
+        Rounding rounding = Rounding.NONE;
+        if (traces.stream().mapToDouble(Trace::regret).sum() > Rounding.NEGLIGIBLE) {
+            progress.accept("measuring what rounding does to the model");
+            int simulated = Rounding.simulatedBits(bits.isPresent() ? bits : server.minBits());
+            // In fp32, the rounded weights would take twice the memory of a model in bf16.
+            try (LanguageModel rounded =
+                    LanguageModel.loadRounded(choice, usesCpuDecoder ? device.quantized() : device, simulated)) {
+                rounding = Rounding.measure(rounded, traces);
+            }
+        }
+        OptionalDouble knownBits = bits.isPresent() ? bits : server.bitsPerWeight();
+        return new CheckReport(
+                name, server, knownBits, observations, new VerdictRule(observations, rounding, knownBits).findings());
+    }
+
+    private List<Probe> probes(LanguageModel model) throws IOException {
+        List<Probe> probes = new ArrayList<>();
+        // A server invents a template for a model that has none.
+        if (model.conventions().template().isPresent()) {
+            probes.addAll(Probe.chats(
+                    !model.chat().toolCallFormats().isEmpty(),
+                    model.spec().attention().window()));
+        }
+        probes.addAll(Probe.texts());
+        for (CustomExamples.Question row : rows) {
+            int reference = model.tokenizer().encodeLiterally(row.target()).length;
+            probes.add(new Probe(
+                    InputReport.escapeControlCharacters(row.location()),
+                    Optional.of(model.chat().request(row.conversation())),
+                    "",
+                    2 * reference + MARGIN_TOKENS,
+                    Optional.of(row)));
+        }
+        return probes;
+    }
+}
