@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -59,8 +60,9 @@ public record ExampleSplit(List<Part> parts, int train, int heldOut) {
      * The report on the training files, or on the user's held-out files.
      *
      * @param prefix starts each of its lines
+     * @param isExplained whether the roles of the columns already say why a field is not used
      */
-    public record Part(String prefix, InputReport input, List<String> notes) {}
+    public record Part(String prefix, InputReport input, Predicate<String> isExplained, List<String> notes) {}
 
     /** The report as lines. A chat template may still omit some of the used fields. */
     public List<String> report() {
@@ -71,7 +73,8 @@ public record ExampleSplit(List<Part> parts, int train, int heldOut) {
     public List<String> report(UnaryOperator<InputReport> correction) {
         return parts.stream()
                 .flatMap(part -> Stream.concat(
-                                correction.apply(part.input()).lines().stream().map(FieldMap::withOptionNames),
+                                correction.apply(part.input()).withoutUnused(part.isExplained()).lines().stream()
+                                        .map(FieldMap::withOptionNames),
                                 part.notes().stream())
                         .map(part.prefix()::concat))
                 .toList();
@@ -200,7 +203,7 @@ public record ExampleSplit(List<Part> parts, int train, int heldOut) {
     }
 
     private static Part note(String line) {
-        return new Part("", InputReport.NONE, List.of(line));
+        return new Part("", InputReport.NONE, field -> false, List.of(line));
     }
 
     private static void copy(FileChannel from, List<HoldOutRule.Row> rows, Path to) throws IOException {
@@ -411,7 +414,7 @@ public record ExampleSplit(List<Part> parts, int train, int heldOut) {
                 lines.add("warning: " + counts.invalidCount() + " left out: not a valid example. The first: "
                         + firstInvalid);
             }
-            return new Part(prefix, counts.input().withoutUnused(layout.roles()::explainsUnused), lines);
+            return new Part(prefix, counts.input(), layout.roles()::explainsUnused, lines);
         }
     }
 }

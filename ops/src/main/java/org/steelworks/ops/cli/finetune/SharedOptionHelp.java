@@ -19,6 +19,11 @@ final class SharedOptionHelp implements IModelTransformer {
                 "--cluster",
                 "URL of the cluster, or a comma-separated list of its control nodes"
                         + " (default: train on this machine, even if STEEL_CLUSTER is set).");
+        describe(
+                command,
+                "--thinking",
+                "on or off: whether a reasoning model is prompted to think before it answers (default: on if the"
+                        + " answers have reasoning, and off if they have none).");
         return command;
     }
 

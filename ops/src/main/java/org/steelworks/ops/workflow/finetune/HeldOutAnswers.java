@@ -97,8 +97,10 @@ record HeldOutAnswers(
         RunKind kind = run.kind();
         List<String> classes = TuningExamples.classes(run);
         try (LanguageModel model = load(path, run, device, true)) {
-            if (!classes.isEmpty() || kind.hasPairs()) {
-                // Both models must be scored on the same tokens.
+            if (!classes.isEmpty()
+                    || kind.hasPairs()
+                    || (kind.isFineTuning() && run.examples().thinking() != Thinking.AUTO)) {
+                // Both models must be scored on the same tokens, and answer in the same mode.
                 model.useTemplate(TuningExamples.request(run).template());
             } else if (kind.isFineTuning() && run.examples().template().equals(ExamplesSpec.PLAIN)) {
                 model.usePlainFormat();
@@ -229,9 +231,8 @@ record HeldOutAnswers(
 
     private static LanguageModel load(Path path, RunSpec.Training run, ModelDevice device, boolean isStart)
             throws IOException {
-        Thinking thinking = run.kind().isFineTuning() ? run.examples().thinking() : Thinking.AUTO;
         boolean nf4 = isStart && HeldOutQuestions.keepsFourBits(run, device);
-        return LanguageModel.load(new ModelChoice(path, null, null, thinking, nf4), device);
+        return LanguageModel.load(new ModelChoice(path, null, null, Thinking.AUTO, nf4), device);
     }
 
     private static boolean fitsContext(LanguageModel model, RunSpec.Training run, ExampleSplit.Question question)

@@ -128,9 +128,8 @@ final class Planner {
             if (taught.isPresent()) {
                 log.accept(TeacherFormat.CHOSEN);
                 draft = taught.get();
-                recipe = measuringRecipe(SAMPLE);
             }
-            showFirstExample(withEmptySystem(ExampleLengths.of(recipe.training()), split));
+            describeExamples(planThinking(split), layout, split);
         }
     }
 
@@ -313,7 +312,22 @@ final class Planner {
                         kind,
                         ReferenceAnswerCheck.named(String.join(" ", request.reward())),
                         folder.split());
-        split.report().forEach(log);
+        draft = draft.withPath("data.train", OutputFolder.SPLIT + "/" + ExampleSplit.TRAIN)
+                .withPath("data.validation", OutputFolder.SPLIT + "/" + ExampleSplit.HELD_OUT);
+        new TreeMap<>(layout.fields()).forEach((role, column) -> draft = draft.withText(role.recipeKey(), column));
+        addObjective();
+        return split;
+    }
+
+    private ThinkingPlanner.Plan planThinking(ExampleSplit split) throws IOException {
+        return new ThinkingPlanner(reader, split, candidate -> measuringRecipe(candidate, SAMPLE)).plan(draft);
+    }
+
+    /** Adopts the thinking mode and the system prompt, and reports the examples as they are trained. */
+    private ExampleLengths describeExamples(ThinkingPlanner.Plan thinking, DataLayout layout, ExampleSplit split)
+            throws IOException {
+        draft = thinking.draft();
+        thinking.report().forEach(log);
         log.accept(String.format(
                 Locale.ROOT,
                 "Data:   %s, so %s; %,d to train on and %,d held out",
@@ -323,11 +337,10 @@ final class Planner {
                 kind,
                 split.train(),
                 split.heldOut()));
-        draft = draft.withPath("data.train", OutputFolder.SPLIT + "/" + ExampleSplit.TRAIN)
-                .withPath("data.validation", OutputFolder.SPLIT + "/" + ExampleSplit.HELD_OUT);
-        new TreeMap<>(layout.fields()).forEach((role, column) -> draft = draft.withText(role.recipeKey(), column));
-        addObjective();
-        return split;
+        thinking.reasons().forEach(log);
+        ExampleLengths lengths = withEmptySystem(thinking.lengths(), split);
+        showFirstExample(lengths);
+        return lengths;
     }
 
     /** Chooses the template, and returns a recipe on a sample of the training examples. */
@@ -345,7 +358,7 @@ final class Planner {
     private FinetuneRule prepareExamples(DataLayout layout) throws IOException {
         ExampleSplit split = splitExamples(layout);
         Recipe recipe = sampleRecipe();
-        ExampleLengths lengths = ExampleLengths.of(recipe.training());
+        ThinkingPlanner.Plan thinking = planThinking(split);
         chooseDevice(recipe.training());
         requireMemory(recipe.training());
         console.download(recipe);
@@ -354,10 +367,9 @@ final class Planner {
         boolean trainedOnChatTokens = chooseFormat(recipe);
         if (!draft.yaml().equals(ownFormat)) {
             recipe = measuringRecipe(SAMPLE);
-            lengths = ExampleLengths.of(recipe.training());
+            thinking = planThinking(split);
         }
-        lengths = withEmptySystem(lengths, split);
-        showFirstExample(lengths);
+        ExampleLengths lengths = describeExamples(thinking, layout, split);
         FinetuneRule rule = rule(
                 recipe.training(),
                 trainedOnChatTokens,

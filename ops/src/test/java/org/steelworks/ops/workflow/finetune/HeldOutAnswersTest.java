@@ -55,6 +55,30 @@ class HeldOutAnswersTest {
         assertThat(answers.answers().get(0).text()).startsWith(expectedPrefix);
     }
 
+    /** A student gets its teacher's format in this way. */
+    @Test
+    void shouldThinkInTheRunsFormatIfTheStartingModelCannot(@TempDir Path folder) throws Exception {
+        TinyReasoner.write(folder.resolve("format"), true, false);
+        Path model = TinyReasoner.write(folder.resolve("model"), true, false);
+        Files.writeString(
+                model.resolve("chat_template.jinja"), "{% for m in messages %}{{ m.content }}<|im_end|>{% endfor %}");
+        Files.writeString(folder.resolve("rows.csv"), "question,answer\n1?,<think>Hm.</think>ok\n");
+        String recipe = "{kind: sft, model: {init: model, tokenizer: format}, train: {global_batch: 1, micro_batch: 1},"
+                + " data: {train: [{path: rows.csv}], validation: [{path: rows.csv}], thinking: 'on'}}";
+        RunSpec.Training run = RunRecipes.reader()
+                .read(recipe, "recipe", folder, Overrides.none())
+                .training();
+
+        HeldOutAnswers before = HeldOutAnswers.generateBeforeTraining(
+                model,
+                run,
+                ModelDevice.cpu(1),
+                ExampleSplit.questions(run.examples(), run.kind()),
+                Double.POSITIVE_INFINITY);
+
+        assertThat(before.answers().get(0).text()).contains(TinyReasoner.REASONING);
+    }
+
     @Test
     void shouldCompareTwoModelsOnPreferencePairs(@TempDir Path folder) throws Exception {
         String template = "{% for m in messages %}{{ m.role }}:{{ m.content }}<|im_end|>{% endfor %}"
