@@ -238,6 +238,28 @@ class ModelConventionsTest {
     }
 
     @Test
+    void aStudentAndTheCopyOfItsTeacherKeepTheTrainedEndToken() throws IOException {
+        Files.writeString(model.resolve("chat_template.jinja"), TEMPLATE.formatted("<|endoftext|>"));
+        Path run = run("sft", model, "system: Heron, thinking: off");
+
+        for (Path start : List.of(run, export(run))) {
+            Path student = TinyModel.writeRun(newFolder(), 1);
+            Recipe recipe = PromptConsistencyTest.read(recipe("sft", start, ""), List.of("distill.teacher=" + start));
+            TuningRun.prepare(recipe.training(), student);
+            Path teacher = Files.createDirectory(newFolder());
+            InitialWeights.copyWeights(
+                    new ModelSource(null, ModelImport.readSpec(model), start.toString(), null), teacher);
+
+            assertThat(PromptConsistencyTest.inferencePrompt(student))
+                    .isEqualTo(PromptConsistencyTest.inferencePrompt(run));
+            assertThat(ids(json(student, "examples/rows.json").path("stopIds")))
+                    .containsExactly(259, IM_END, CONFIG_END);
+            assertThat(ModelConventions.read(teacher.resolve("start"), null).listedEnds())
+                    .contains(259, CONFIG_END);
+        }
+    }
+
+    @Test
     void anEarlierEndOfTurnSurvivesAChangeOfTemplate() throws IOException {
         Files.writeString(model.resolve("chat_template.jinja"), TEMPLATE.formatted("<|endoftext|>"));
         Path run = run("sft", model, "thinking: off");
