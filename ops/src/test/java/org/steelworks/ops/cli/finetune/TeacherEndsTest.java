@@ -35,7 +35,7 @@ import org.steelworks.ops.testkit.TinyModel;
 /** Tests a teacher whose end tokens differ from its student's. {@code TeacherSystemTest} has the longer form. */
 class TeacherEndsTest {
     private static final String SFT = "{kind: sft, model: {init: ./student}, distill: {teacher: ./teacher},"
-            + " data: {train: [{path: rows.jsonl}]}, train: {steps: 40, global_batch: 1, micro_batch: 1,"
+            + " data: {train: [{path: rows.jsonl}]}, train: {steps: 150, global_batch: 1, micro_batch: 1,"
             + " precision: fp32, optimizer: {lr: 0.03}}}";
     private static final String PLAIN = "data.template=plain";
     private static final EndTokenMove TO_END_OF_TEXT = new EndTokenMove(List.of(IM_END), END_OF_TEXT);

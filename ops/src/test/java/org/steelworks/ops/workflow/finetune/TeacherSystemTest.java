@@ -105,7 +105,11 @@ class TeacherSystemTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
-            value = {"question,answer|Say #,#y", "prompt|Say #", "text|Number # has a ready reply"})
+            value = {
+                "question,answer|Say #,#y",
+                "prompt|Say #",
+                "text|Number # of this long list of parcels came early on a rainy Monday and had a ready reply"
+            })
     void shouldStopWhereATeacherWithAnotherEndTokenStops(String header, String row) throws IOException {
         Path student = EndingModel.base(folder.resolve("student"), false);
         Path teacher = EndingModel.instruct(folder.resolve("teacher"));
@@ -116,7 +120,7 @@ class TeacherSystemTest {
                 student,
                 teacher,
                 data,
-                "--set=train.steps=40",
+                "--set=train.steps=150",
                 "--set=distill.weight=1",
                 "--set=train.optimizer.lr=0.03");
 
