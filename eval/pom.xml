@@ -19,6 +19,7 @@
     <dependency><groupId>org.steelworks</groupId><artifactId>checkpoint</artifactId></dependency>
     <dependency><groupId>de.bwaldvogel</groupId><artifactId>liblinear</artifactId></dependency>
     <dependency><groupId>org.steelworks</groupId><artifactId>cluster-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>org.steelworks</groupId><artifactId>text</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
   </dependencies>
