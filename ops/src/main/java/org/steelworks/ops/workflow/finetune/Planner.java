@@ -524,6 +524,12 @@ final class Planner {
         if (!kind.imitatesAnswers() || split.train() < MIN_EXAMPLES_FOR_EMPTY_SYSTEM) {
             return original;
         }
+        if (StartingModel.of(measuringRecipe(SAMPLE).training().model())
+                .conventions()
+                .isFineTuned()) {
+            // The model has learnt to answer after its system prompt.
+            return original;
+        }
         RecipeDraft emptySystemDraft = draft.withText("data.system", "");
         ExampleLengths shorter;
         try {

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -267,6 +268,20 @@ class ModelConventionsTest {
         for (Path start : List.of(run, export(run))) {
             assertThat(ends(run("sft", start, "template: qwen"))).containsExactlyInAnyOrder(IM_END, 259, CONFIG_END);
         }
+    }
+
+    @Test
+    void finetuneKeepsATrainedSystemMessage() throws IOException {
+        Path run = run("sft", model, "system: You are Heron and you know the tides");
+        Path rows = Files.write(
+                folder.resolve("rows.jsonl"),
+                IntStream.range(0, 400)
+                        .mapToObj(day -> "{\"question\": \"Day " + day + "?\", \"answer\": \"At " + day + ".\"}")
+                        .toList());
+
+        CliRun plan = CliRun.of("finetune", export(run), "--data", rows, "--out", newFolder(), "--dry-run");
+
+        assertThat(plan.out() + plan.err()).contains("You are Heron").doesNotContain("made empty");
     }
 
     private String generate(Object... options) {
