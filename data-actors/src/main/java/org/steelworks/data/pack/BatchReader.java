@@ -4,6 +4,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.steelworks.core.io.OrderedTasks;
 import org.steelworks.data.shard.foreign.InvalidTokens;
 
 /**

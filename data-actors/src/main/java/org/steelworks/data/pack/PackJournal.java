@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.io.Disk;
+import org.steelworks.core.io.OrderedTasks;
 import org.steelworks.data.shard.ShardFolder;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.ShardWriter;

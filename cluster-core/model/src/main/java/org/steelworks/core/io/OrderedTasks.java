@@ -1,4 +1,4 @@
-package org.steelworks.data.pack;
+package org.steelworks.core.io;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -10,7 +10,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
-import org.steelworks.core.io.Daemons;
 
 /**
  * Runs a bounded number of tasks in parallel, and delivers their results in submission order on the calling thread. Use
@@ -45,20 +44,20 @@ public final class OrderedTasks<R> implements AutoCloseable {
     }
 
     /** Starts a task, for a caller that checks {@link #isFull} and calls {@link #take} itself. */
-    void submit(Callable<R> task) {
+    public void submit(Callable<R> task) {
         running.add(threads.submit(task));
     }
 
-    boolean isFull() {
+    public boolean isFull() {
         return running.size() >= maxInFlight;
     }
 
-    boolean isEmpty() {
+    public boolean isEmpty() {
         return running.isEmpty();
     }
 
     /** Whether {@link #take} would return without waiting. */
-    boolean hasResult() {
+    public boolean hasResult() {
         return !running.isEmpty() && running.peek().isDone();
     }
 
@@ -71,7 +70,7 @@ public final class OrderedTasks<R> implements AutoCloseable {
     }
 
     /** Waits for the result of the oldest task. */
-    R take() throws IOException {
+    public R take() throws IOException {
         try {
             return running.remove().get();
         } catch (ExecutionException e) {
@@ -79,10 +78,10 @@ public final class OrderedTasks<R> implements AutoCloseable {
                 throw failure;
             }
             throw new IllegalStateException(
-                    "a text could not be encoded: " + e.getCause().getMessage(), e.getCause());
+                    "the data could not be encoded: " + e.getCause().getMessage(), e.getCause());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while text was being encoded", e);
+            throw new IllegalStateException("interrupted while data was being encoded", e);
         }
     }
 
