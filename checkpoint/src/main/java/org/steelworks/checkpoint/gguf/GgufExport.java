@@ -1,8 +1,6 @@
 package org.steelworks.checkpoint.gguf;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -13,11 +11,10 @@ import org.steelworks.checkpoint.store.Store;
 
 /**
  * Writes a GGUF file under a temporary name and renames it when complete. Streams the weights in chunks of about 1 MiB,
- * or of one attention head.
+ * or of one attention head, and encodes them on all cores.
  *
  * @param modelName the model's name in the file
  * @param metadata further texts for the header, by key
- * @param type the tensor type for matrices
  */
 public record GgufExport(
         String modelName,
@@ -32,9 +29,10 @@ public record GgufExport(
     /**
      * The result of an export.
      *
+     * @param bitsPerWeight the mean over all tensors, with their scales and without the header
      * @param f16FallbackCount the number of matrices stored in f16 because their row length is not a multiple of the block size
      */
-    public record Report(long bytes, int f16FallbackCount) {}
+    public record Report(long bytes, double bitsPerWeight, int f16FallbackCount) {}
 
     /**
      * Writes the file {@code name} in the root of a store, and replaces a file of that name.
@@ -42,16 +40,17 @@ public record GgufExport(
      * @throws FormatException if the type cannot represent a weight
      */
     public Report write(WeightSource weights, Store store, String name) throws IOException {
+        return write(weights, store, name, Runtime.getRuntime().availableProcessors());
+    }
+
+    Report write(WeightSource weights, Store store, String name, int cores) throws IOException {
         List<GgufTensor> tensors = GgufTensors.of(architecture, weights, type);
         String temporary = name + ".tmp";
         try {
-            long bytes = write(tensors, store, temporary);
+            long bytes = write(tensors, store, temporary, cores);
             store.rename(temporary, name);
             store.syncFolder("");
-            long f16FallbackCount = tensors.stream()
-                    .filter(tensor -> tensor.type() == GgufType.F16 && type != GgufType.F16)
-                    .count();
-            return new Report(bytes, (int) f16FallbackCount);
+            return report(tensors, bytes);
         } catch (IOException | RuntimeException e) {
             try {
                 store.delete(temporary);
@@ -62,26 +61,23 @@ public record GgufExport(
         }
     }
 
-    private long write(List<GgufTensor> tensors, Store store, String name) throws IOException {
-        int maxChunkElements =
-                tensors.stream().mapToInt(GgufTensor::chunkElements).max().orElseThrow();
-        ByteBuffer fp32Chunk = buffer(maxChunkElements);
-        ByteBuffer encoded = buffer(maxChunkElements);
+    private long write(List<GgufTensor> tensors, Store store, String name, int cores) throws IOException {
         try (Store.Output out = store.create(name)) {
             out.write(header().finish(tensors));
-            for (GgufTensor tensor : tensors) {
-                long elements = tensor.shape().elements();
-                for (long firstElement = 0; firstElement < elements; firstElement += tensor.chunkElements()) {
-                    int bytes = (int) Math.min(tensor.chunkElements(), elements - firstElement) * Float.BYTES;
-                    tensor.values().read(firstElement, fp32Chunk.clear().limit(bytes));
-                    encode(tensor, fp32Chunk.rewind(), encoded.clear());
-                    out.write(encoded.flip());
-                }
-                out.write(ByteBuffer.allocate(GgufHeader.padding(tensor.bytes())));
-            }
+            TensorWriter.write(tensors, type, cores, out);
             out.sync();
             return out.size();
         }
+    }
+
+    private Report report(List<GgufTensor> tensors, long bytes) {
+        long f16FallbackCount = tensors.stream()
+                .filter(tensor -> tensor.type() == TensorType.F16 && type != GgufType.F16)
+                .count();
+        double tensorBytes = tensors.stream().mapToDouble(GgufTensor::bytes).sum();
+        long weights =
+                tensors.stream().mapToLong(tensor -> tensor.shape().elements()).sum();
+        return new Report(bytes, Byte.SIZE * tensorBytes / (double) weights, (int) f16FallbackCount);
     }
 
     private GgufHeader header() {
@@ -97,20 +93,5 @@ public record GgufExport(
         architecture.writeMetadata(header);
         vocabulary.writeMetadata(header);
         return header;
-    }
-
-    private static void encode(GgufTensor tensor, ByteBuffer in, ByteBuffer out) {
-        try {
-            tensor.type().encode(in, out);
-        } catch (ArithmeticException e) {
-            throw new FormatException(
-                    "tensor " + tensor.name() + " has the weight " + e.getMessage() + ", which "
-                            + tensor.type().key() + " cannot represent: export with --dtype bf16 or f32",
-                    e);
-        }
-    }
-
-    private static ByteBuffer buffer(int elements) {
-        return ByteBuffer.allocate(elements * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
     }
 }

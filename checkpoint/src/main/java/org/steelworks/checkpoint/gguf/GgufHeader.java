@@ -76,7 +76,7 @@ final class GgufHeader {
             for (int axis = tensor.shape().rank() - 1; axis >= 0; axis--) {
                 writeInt64(tensor.shape().extent(axis));
             }
-            writeInt32(tensor.type().tensorCode());
+            writeInt32(tensor.type().code());
             writeInt64(offset);
             offset += tensor.bytes() + padding(tensor.bytes());
         }

@@ -13,7 +13,7 @@ import org.steelworks.core.tensor.Shape;
  * @param shape the shape in Hugging Face order; the GGUF directory lists dimensions in reverse
  * @param chunkElements the number of elements read at a time, a multiple of the row length
  */
-record GgufTensor(String name, Shape shape, GgufType type, int chunkElements, Values values) {
+record GgufTensor(String name, Shape shape, TensorType type, int chunkElements, Values values) {
 
     /** Reads the tensor's elements in GGUF storage order. */
     @FunctionalInterface
@@ -28,6 +28,10 @@ record GgufTensor(String name, Shape shape, GgufType type, int chunkElements, Va
 
     long bytes() {
         return type.bytes(shape.elements());
+    }
+
+    GgufTensor withType(TensorType other) {
+        return new GgufTensor(name, shape, other, chunkElements, values);
     }
 
     /** Applies a function to each element. */

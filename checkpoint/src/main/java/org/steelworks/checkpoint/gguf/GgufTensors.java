@@ -2,7 +2,9 @@ package org.steelworks.checkpoint.gguf;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.family.GgufMapping;
 import org.steelworks.core.family.GgufMapping.Feature;
@@ -25,34 +27,40 @@ final class GgufTensors {
     private final GgufMapping mapping;
     private final ParameterTable table;
     private final WeightSource weights;
-    private final GgufType matrixType;
+    private final Set<String> matrices = new HashSet<>();
     private final List<GgufTensor> tensors = new ArrayList<>();
 
-    private GgufTensors(GgufArchitecture architecture, WeightSource weights, GgufType matrixType) {
+    private GgufTensors(GgufArchitecture architecture, WeightSource weights) {
         this.spec = architecture.spec();
         this.mapping = architecture.mapping();
         this.table = ParameterTable.of(spec);
         this.weights = weights;
-        this.matrixType = matrixType;
     }
 
-    /**
-     * Returns the tensors, sorted by name. Vectors and convolutions stay in f32. A matrix falls back to f16 if its row
-     * length is not a multiple of the type's block size.
-     */
+    /** Returns the tensors, sorted by name. Vectors and convolutions stay in f32. */
     static List<GgufTensor> of(GgufArchitecture architecture, WeightSource weights, GgufType type) {
-        GgufTensors all = new GgufTensors(architecture, weights, type);
+        GgufTensors all = new GgufTensors(architecture, weights);
         all.addParameters();
         architecture.rope().divisors().forEach(all::addConstants);
+        all.chooseTypes(architecture, type);
         all.tensors.sort(Comparator.comparing(GgufTensor::name));
         return all.tensors;
+    }
+
+    private void chooseTypes(GgufArchitecture architecture, GgufType type) {
+        TensorTypeRule rule = new TensorTypeRule(
+                type, architecture, tensors.stream().map(GgufTensor::name).toList());
+        tensors.replaceAll(tensor -> matrices.contains(tensor.name())
+                ? tensor.withType(rule.ofMatrix(
+                        tensor.name(), tensor.shape().extent(0), tensor.shape().extent(1)))
+                : tensor);
     }
 
     private void addConstants(String name, List<Double> values) {
         tensors.add(new GgufTensor(
                 name,
                 Shape.of(values.size()),
-                GgufType.F32,
+                TensorType.F32,
                 values.size(),
                 (first, out) -> values.forEach(value -> out.putFloat(value.floatValue()))));
     }
@@ -148,11 +156,13 @@ final class GgufTensors {
     private GgufTensor rows(String name, Parameter parameter, long firstRow, long rows) {
         int rank = parameter.shape().rank();
         int rowLength = Math.toIntExact(parameter.length() / parameter.shape().extent(0));
-        GgufType type = rank != 2 ? GgufType.F32 : matrixType.supportsRowLength(rowLength) ? matrixType : GgufType.F16;
+        if (rank == 2) {
+            matrices.add(name);
+        }
         return new GgufTensor(
                 name,
                 rank == 1 ? Shape.of(rows) : Shape.of(rows, rowLength),
-                type,
+                TensorType.F32,
                 Math.max(1, CHUNK_ELEMENTS / rowLength) * rowLength,
                 (first, out) -> weights.read(parameter, firstRow * rowLength + first, out));
     }

@@ -1,31 +1,23 @@
 package org.steelworks.checkpoint.gguf;
 
-import java.nio.ByteBuffer;
 import java.util.Locale;
 import java.util.Optional;
-import org.steelworks.checkpoint.format.ElementType;
-import org.steelworks.checkpoint.format.FloatConversion;
 
-/** The tensor types that a GGUF export supports, with their encoders. */
+/** The types of GGUF files that an export supports. {@link TensorTypeRule} derives the type of each tensor. */
 public enum GgufType {
-    F32(0, 0, 1, 4),
-    F16(1, 1, 1, 2),
-    BF16(30, 32, 1, 2),
-    /** Blocks of one f16 scale followed by 32 int8 values. */
-    Q8_0(8, 7, 32, 34);
+    F32(0, TensorType.F32),
+    F16(1, TensorType.F16),
+    BF16(32, TensorType.BF16),
+    Q8_0(7, TensorType.Q8_0),
+    /** Four bits for most matrices, and more for the sensitive ones. */
+    Q4_K_M(15, TensorType.Q4_K);
 
-    private static final int HALF_INFINITY = 0x7c00;
-
-    private final int tensorCode;
     private final int fileCode;
-    private final int blockElements;
-    private final int blockBytes;
+    private final TensorType matrixType;
 
-    GgufType(int tensorCode, int fileCode, int blockElements, int blockBytes) {
-        this.tensorCode = tensorCode;
+    GgufType(int fileCode, TensorType matrixType) {
         this.fileCode = fileCode;
-        this.blockElements = blockElements;
-        this.blockBytes = blockBytes;
+        this.matrixType = matrixType;
     }
 
     /** Parses a user-supplied type name. Returns empty if it is unknown. */
@@ -35,6 +27,7 @@ public enum GgufType {
             case "f16", "float16" -> Optional.of(F16);
             case "bf16", "bfloat16" -> Optional.of(BF16);
             case "q8_0" -> Optional.of(Q8_0);
+            case "q4_k_m" -> Optional.of(Q4_K_M);
             default -> Optional.empty();
         };
     }
@@ -44,76 +37,13 @@ public enum GgufType {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    int tensorCode() {
-        return tensorCode;
-    }
-
     /** The value of {@code general.file_type}. */
     int fileCode() {
         return fileCode;
     }
 
-    /** Whether a row of this length consists of whole blocks. */
-    boolean supportsRowLength(long elements) {
-        return elements % blockElements == 0;
-    }
-
-    long bytes(long elements) {
-        return elements / blockElements * blockBytes;
-    }
-
-    /**
-     * Encodes the fp32 elements of {@code in} into {@code out}. Both buffers are little-endian and advance.
-     *
-     * @throws ArithmeticException if the type cannot represent a value; the message is that value
-     */
-    void encode(ByteBuffer in, ByteBuffer out) {
-        switch (this) {
-            case F32 -> out.put(in);
-            case BF16 -> FloatConversion.narrow(ElementType.BF16, in, out);
-            case F16 -> {
-                while (in.hasRemaining()) {
-                    float value = in.getFloat();
-                    out.putShort(toFiniteFp16(value, value));
-                }
-            }
-            case Q8_0 -> {
-                float[] block = new float[blockElements];
-                while (in.hasRemaining()) {
-                    quantize(in, block, out);
-                }
-            }
-        }
-    }
-
-    private static void quantize(ByteBuffer in, float[] block, ByteBuffer out) {
-        float absMax = 0;
-        for (int i = 0; i < block.length; i++) {
-            block[i] = in.getFloat();
-            absMax = Math.max(absMax, Math.abs(block[i]));
-        }
-        float scale = absMax / Byte.MAX_VALUE;
-        float inverseScale = scale == 0 ? 0 : 1 / scale;
-        out.putShort(toFiniteFp16(scale, absMax));
-        for (float value : block) {
-            // ggml rounds ties away from zero
-            int magnitude = Math.round(Math.abs(value * inverseScale));
-            out.put((byte) (value < 0 ? -magnitude : magnitude));
-        }
-    }
-
-    /**
-     * Converts to IEEE binary16, rounding to nearest with ties to even. If the result is not finite, throws an
-     * exception that reports {@code weight}.
-     */
-    private static short toFiniteFp16(float value, float weight) {
-        // Subnormal numbers share the exponent -14. A significand that rounds up to 2048 carries into the exponent.
-        int exponent = Math.max(-14, Math.getExponent(value));
-        int significand = (int) Math.rint(Math.scalb(Math.abs(value), 10 - exponent));
-        int bits = ((exponent + 14) << 10) + significand;
-        if (!Float.isFinite(value) || bits >= HALF_INFINITY) {
-            throw new ArithmeticException(Float.toString(weight));
-        }
-        return (short) (((Float.floatToRawIntBits(value) >>> 16) & 0x8000) | bits);
+    /** The type of most matrices. */
+    TensorType matrixType() {
+        return matrixType;
     }
 }

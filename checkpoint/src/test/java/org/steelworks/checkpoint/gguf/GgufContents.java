@@ -11,13 +11,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A small GGUF file, read into memory. Only the values of f32 tensors can be read. */
-record GgufContents(Map<String, Object> metadata, Map<String, Tensor> tensors, ByteBuffer data) {
+/** A small GGUF file, read into memory. Only the values of f32 tensors can be decoded. */
+public record GgufContents(Map<String, Object> metadata, Map<String, Tensor> tensors, ByteBuffer data) {
 
     /** The shape is in Hugging Face order. */
-    record Tensor(List<Integer> shape, int typeCode, int offset) {}
+    public record Tensor(List<Integer> shape, int typeCode, int offset) {}
 
-    static GgufContents read(Path file) throws IOException {
+    public static GgufContents read(Path file) throws IOException {
         ByteBuffer in = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.LITTLE_ENDIAN);
         long tensorCount = in.position(8).getLong();
         long keyCount = in.getLong();
@@ -36,6 +36,19 @@ record GgufContents(Map<String, Object> metadata, Map<String, Tensor> tensors, B
         }
         in.position((in.position() + 31) / 32 * 32);
         return new GgufContents(metadata, tensors, in.slice().order(ByteOrder.LITTLE_ENDIAN));
+    }
+
+    /** A tensor's stored bytes, with its padding. */
+    public byte[] bytes(String name) {
+        int start = tensors.get(name).offset();
+        int end = tensors.values().stream()
+                .mapToInt(Tensor::offset)
+                .filter(offset -> offset > start)
+                .min()
+                .orElse(data.limit());
+        byte[] bytes = new byte[end - start];
+        data.get(start, bytes);
+        return bytes;
     }
 
     float[] values(String name) {

@@ -65,7 +65,7 @@ class GgufExportTest {
     private Path folder;
 
     @ParameterizedTest
-    @EnumSource(GgufType.class)
+    @EnumSource(names = {"F32", "F16", "BF16", "Q8_0"})
     void shouldMatchTheReferenceForLlamaWithBiasesAndRopeScaling(GgufType type) throws IOException {
         ModelSpec llama = tiny().family("llama")
                 .attentionBias(AttentionSpec.Bias.ALL)

@@ -5,6 +5,7 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -59,7 +60,7 @@ public final class ExportCommand implements Callable<Integer> {
     @Option(
             names = "--dtype",
             paramLabel = "TYPE",
-            description = "Data type of the weights: float32 or bfloat16; for GGUF f32, f16, bf16 or q8_0"
+            description = "Data type of the weights: float32 or bfloat16; for GGUF f32, f16, bf16, q8_0 or q4_k_m"
                     + " (default: ${DEFAULT-VALUE}).")
     private String dtype = "float32";
 
@@ -145,13 +146,14 @@ public final class ExportCommand implements Callable<Integer> {
         return GgufType.of(dtype)
                 .orElseThrow(() -> new CommandFailure(
                         CommandFailure.USAGE,
-                        "--dtype " + dtype + ": a GGUF file is exported as f32, f16, bf16 or q8_0"));
+                        "--dtype " + dtype + ": a GGUF file is exported as f32, f16, bf16, q8_0 or q4_k_m"));
     }
 
     private void printSummary(GgufFiles files, String modelfile) {
         PrintWriter err = spec.commandLine().getErr();
         files.notes().forEach(err::println);
-        err.println("wrote " + files.bytes() + " bytes as " + ggufType().key() + ", and " + modelfile
+        err.println("wrote " + files.bytes() + " bytes as " + ggufType().key()
+                + String.format(Locale.ROOT, " (%.2f bits per weight)", files.bitsPerWeight()) + ", and " + modelfile
                 + " for ollama create");
     }
 

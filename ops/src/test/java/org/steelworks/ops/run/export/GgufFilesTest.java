@@ -60,7 +60,9 @@ class GgufFilesTest {
 
         CliRun second =
                 CliRun.of("export", model, "--format=gguf", "--dtype=q8_0", "--out", file.resolveSibling("q.gguf"));
-        assertThat(second.err()).contains("q.gguf.Modelfile");
+        assertThat(second.err())
+                .contains("q.gguf.Modelfile")
+                .containsPattern("as q8_0 \\(\\d+\\.\\d\\d bits per weight\\)");
         assertThat(file.resolveSibling("Modelfile")).hasContent(modelfile);
         assertThat(file.getParent().toFile().list())
                 .containsExactlyInAnyOrder("a b.gguf", "Modelfile", "q.gguf", "q.gguf.Modelfile");
@@ -69,7 +71,7 @@ class GgufFilesTest {
     @ParameterizedTest
     @CsvSource({
         "raw_raw, --format=onnx, safetensors and gguf",
-        "raw_raw, --format=gguf --dtype=q4_0, bf16 or q8_0",
+        "raw_raw, --format=gguf --dtype=q4_0, q8_0 or q4_k_m",
         "raw_raw, --format=gguf, give one with --tokenizer",
         "softmoe_v1_raw, --format=gguf, FFN_type softmoe_v1"
     })

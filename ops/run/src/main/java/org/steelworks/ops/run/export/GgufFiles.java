@@ -36,7 +36,7 @@ import org.steelworks.ops.run.trust.TrustText;
  *
  * @param notes messages for the user, one sentence each
  */
-public record GgufFiles(Path file, Path modelfile, long bytes, List<String> notes) {
+public record GgufFiles(Path file, Path modelfile, long bytes, double bitsPerWeight, List<String> notes) {
 
     private static final String MODELFILE = "Modelfile";
     /** A Modelfile has no escapes for these characters. */
@@ -97,7 +97,7 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
                 .write(weights, store, name);
         new AtomicPublish(store).file("", modelfile.getFileName().toString(), text);
         notes.addAll(notes(architecture, ggufTokenizer, report));
-        return new GgufFiles(file, modelfile, report.bytes(), notes);
+        return new GgufFiles(file, modelfile, report.bytes(), report.bitsPerWeight(), notes);
     }
 
     /** Returns the candidate Modelfile names for a GGUF file, in order of preference. */
@@ -185,7 +185,7 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
         List<String> notes = new ArrayList<>();
         GgufVocabulary vocabulary = ggufTokenizer.vocabulary();
         if (report.f16FallbackCount() > 0) {
-            notes.add("q8_0 needs rows whose length is a multiple of 32; matrices stored as f16 instead: "
+            notes.add("quantization needs rows whose length is a multiple of 32; matrices stored as f16 instead: "
                     + report.f16FallbackCount());
         }
         notes.addAll(architecture.notes());

@@ -1,0 +1,77 @@
+package org.steelworks.checkpoint.gguf;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.steelworks.core.spec.ModelSpec;
+
+/** Chooses the type of each tensor of a file. For {@code q4_k_m}, the choices are those of {@code llama-quantize}. */
+final class TensorTypeRule {
+
+    /** llama.cpp takes some architectures with this many layers for a model of 70 billion parameters. */
+    private static final int LAYERS_OF_70B = 80;
+
+    private final GgufType fileType;
+    private final boolean is70b;
+    private final String head;
+    /** The names of the matrices that compute attention's values, alone or fused, in the order of the layers. */
+    private final List<String> values = new ArrayList<>();
+
+    private final List<String> downProjections = new ArrayList<>();
+
+    /** @param names the names of all tensors of the file, in the order of the layers */
+    TensorTypeRule(GgufType fileType, GgufArchitecture architecture, List<String> names) {
+        this.fileType = fileType;
+        this.is70b = is70b(architecture.name(), architecture.spec());
+        this.head = names.contains("output.weight") ? "output.weight" : "token_embd.weight";
+        for (String name : names) {
+            if (name.endsWith(".attn_v.weight") || name.endsWith(".attn_qkv.weight")) {
+                values.add(name);
+            } else if (name.endsWith(".ffn_down.weight")) {
+                downProjections.add(name);
+            }
+        }
+    }
+
+    private static boolean is70b(String architecture, ModelSpec spec) {
+        boolean groupedQueries = spec.attention().kvHeads() != spec.attention().heads();
+        return spec.layers() == LAYERS_OF_70B
+                && (architecture.equals("qwen2") || (architecture.equals("llama") && groupedQueries));
+    }
+
+    /**
+     * The type of a matrix. If its rows are not whole blocks of the preferred type, it gets a type with blocks of 32, or
+     * else f16.
+     */
+    TensorType ofMatrix(String name, long rows, long rowLength) {
+        if (fileType == GgufType.Q4_K_M && rows == 1) {
+            // ggml takes a single row for a vector
+            return TensorType.F32;
+        }
+        TensorType preferred = fileType == GgufType.Q4_K_M ? mixed(name) : fileType.matrixType();
+        TensorType type = preferred.supportsRowLength(rowLength) ? preferred : withSmallBlocks(preferred);
+        return type.supportsRowLength(rowLength) ? type : TensorType.F16;
+    }
+
+    private TensorType mixed(String name) {
+        if (name.equals(head) || isSensitive(name, values) || isSensitive(name, downProjections)) {
+            return TensorType.Q6_K;
+        }
+        return is70b && values.contains(name) ? TensorType.Q5_K : fileType.matrixType();
+    }
+
+    /** Of the matrices of one kind, the first and last eighth and every third between them get more bits. */
+    private static boolean isSensitive(String name, List<String> kind) {
+        int index = kind.indexOf(name);
+        int count = kind.size();
+        return index >= 0 && (index < count / 8 || index >= 7 * count / 8 || (index - count / 8) % 3 == 2);
+    }
+
+    private static TensorType withSmallBlocks(TensorType type) {
+        return switch (type) {
+            case Q4_K -> TensorType.Q5_0;
+            case Q5_K -> TensorType.Q5_1;
+            case Q6_K -> TensorType.Q8_0;
+            default -> type;
+        };
+    }
+}
