@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.steelworks.data.finetune.example.TemplateRule;
 import org.steelworks.text.chat.CallFormat;
 import org.steelworks.text.chat.ChatMessage;
@@ -157,6 +158,13 @@ public final class ChatPrompt {
     /** The model's tool call formats, or empty if the template's format cannot be parsed. */
     public List<CallFormat> toolCallFormats() {
         return renderer.toolSupport().formats();
+    }
+
+    /** The text of the tags of reasoning and tool calls. Special tokens in it keep their text in an answer with tools. */
+    public String markup() {
+        return reasoningTags().open()
+                + reasoningTags().close()
+                + toolCallFormats().stream().map(CallFormat::text).collect(Collectors.joining("\n"));
     }
 
     /** The tags in which the model would reason. */

@@ -1,22 +1,26 @@
 package org.steelworks.text.chat;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.steelworks.text.chat.ParsedAnswer.Call;
 
 /**
  * Separates tool calls from text in a streamed answer. The result does not depend on chunk boundaries. A call is
  * treated as text if it is malformed, incomplete, inside reasoning tags or names an unknown function. Whitespace next
  * to a call is dropped.
+ *
+ * <p>An XML call may lack its outer opening tag. An XML call or a JSON object may lack its closing tag at the end of a
+ * complete answer, and an XML call also before another call.
  */
 public final class CallScanner {
     /** Receives the parts of an answer in order. */
     public interface Listener {
         void text(String text);
 
-        /** @param arguments a JSON object. If the model writes JSON, it is the model's text */
+        /** @param arguments a JSON object. If the model writes JSON with unique keys, it is the model's text */
         void call(String name, String arguments);
     }
 
@@ -27,7 +31,16 @@ public final class CallScanner {
         REASONING
     }
 
+    private static final Listener IGNORE = new Listener() {
+        @Override
+        public void text(String text) {}
+
+        @Override
+        public void call(String name, String arguments) {}
+    };
+
     private final List<CallSyntax> syntaxes;
+    private final boolean readsReasoning;
     private final ReasoningTags tags;
     private final int maxCalls;
     private final Listener listener;
@@ -37,6 +50,8 @@ public final class CallScanner {
     private final StringBuilder pendingWhitespace = new StringBuilder();
     /** A possible call, buffered from its opening tag. */
     private final StringBuilder buffer = new StringBuilder();
+    /** The calls in the buffer that lack a terminator. They are text unless a later one has it, or the turn ends. */
+    private final List<Call> unterminated = new ArrayList<>();
 
     private State state = State.TEXT;
     // The current or latest call: its syntax, its function name if that precedes the arguments, and the range of its
@@ -46,7 +61,14 @@ public final class CallScanner {
     private int objectStart;
     private int objectEnd;
     private PythonArguments pythonArguments;
+    private XmlArguments xmlArguments;
+    /** Whether the buffer starts without a call's outer opening tag. */
+    private boolean isUntagged;
 
+    /** The number of characters read. */
+    private int position;
+
+    private int textEnd;
     private boolean hasText;
     private boolean afterCall;
     private boolean inString;
@@ -55,22 +77,33 @@ public final class CallScanner {
     private int depth;
     private int callCount;
 
-    /**
-     * @param formats the call formats that the model may use
-     * @param schemas the {@code parameters} of each callable function, by name
-     * @param maxCalls the maximum number of calls. All later output is dropped
-     */
-    public CallScanner(
-            List<CallFormat> formats,
-            Map<String, JsonNode> schemas,
-            ReasoningTags tags,
-            int maxCalls,
-            Listener listener) {
-        this.syntaxes =
-                formats.stream().map(format -> new CallSyntax(format, schemas)).toList();
+    /** @param maxCalls the maximum number of calls. All later output is dropped */
+    public CallScanner(CallOptions options, ReasoningTags tags, int maxCalls, Listener listener) {
+        this(options, tags, maxCalls, listener, false);
+    }
+
+    private CallScanner(
+            CallOptions options, ReasoningTags tags, int maxCalls, Listener listener, boolean readsReasoning) {
+        this.syntaxes = options.formats().stream()
+                .map(format -> new CallSyntax(format, options))
+                .toList();
         this.tags = tags;
         this.maxCalls = maxCalls;
         this.listener = listener;
+        this.readsReasoning = readsReasoning;
+    }
+
+    /** Returns a scanner for the inside of a reasoning block, whose only result is {@link #textEnd}. */
+    static CallScanner inReasoning(CallOptions options, ReasoningTags tags) {
+        return new CallScanner(options, tags, Integer.MAX_VALUE, IGNORE, true);
+    }
+
+    /**
+     * The number of characters up to the end of the latest text. White space and possible calls follow it. After
+     * {@link #end}, it is the whole length unless the answer ends with a call.
+     */
+    int textEnd() {
+        return textEnd;
     }
 
     public int callCount() {
@@ -93,12 +126,19 @@ public final class CallScanner {
     /**
      * Ends the answer and emits any buffered text.
      *
-     * @param isComplete whether the answer was not truncated, in which case an unclosed reasoning tag is ordinary text
+     * @param isComplete whether the answer was not truncated. An unclosed reasoning tag is then ordinary text, and the
+     *     last call needs no closing tag
      */
     public void end(boolean isComplete) {
         ended = true;
         if (state == State.REASONING && isComplete) {
             emitPrefixAsText(tags.open().length());
+        }
+        if (state == State.TERMINATOR
+                && isComplete
+                && syntax.mayEndWithTurn
+                && buffer.substring(objectEnd).isBlank()) {
+            emitCalls();
         }
         if (!buffer.isEmpty() || !afterCall) {
             emitBufferAsText();
@@ -107,20 +147,21 @@ public final class CallScanner {
     }
 
     private void accept(char next) {
+        position++;
         if (buffer.isEmpty() && Character.isWhitespace(next)) {
             pendingWhitespace.append(next);
             return;
         }
+        // Matching again at each character of a run of white space would take quadratic time.
+        boolean extendsSpace =
+                Character.isWhitespace(next) && Character.isWhitespace(buffer.charAt(buffer.length() - 1));
         buffer.append(next);
+        if (extendsSpace && state != State.OBJECT) {
+            return;
+        }
         switch (state) {
             case TEXT -> findStart();
-            case OBJECT -> {
-                if (endsObject(next)) {
-                    objectEnd = buffer.length();
-                    state = State.TERMINATOR;
-                    findEnd();
-                }
-            }
+            case OBJECT -> readObject(next);
             case TERMINATOR -> findEnd();
             case REASONING -> {
                 if (buffer.indexOf(tags.close(), buffer.length() - tags.close().length()) >= 0) {
@@ -131,28 +172,26 @@ public final class CallScanner {
     }
 
     private void findStart() {
-        boolean isPartialMatch = !ended && tags.open().startsWith(buffer.toString());
+        boolean isPartialMatch = !ended && !readsReasoning && tags.open().startsWith(buffer.toString());
         if (isPartialMatch && buffer.length() == tags.open().length()) {
             state = State.REASONING;
             return;
         }
         for (CallSyntax candidate : syntaxes) {
             boolean followsCall = afterCall && candidate.equals(syntax);
-            if (candidate.isBare && hasText) {
+            if (candidate.isBare && (hasText || readsReasoning)) {
                 continue;
             }
             Matcher head = (followsCall ? candidate.nextCallStart : candidate.firstCallStart).matcher(buffer);
-            if (head.matches()) {
+            Matcher untagged = candidate.untaggedCallStart.matcher(buffer);
+            boolean isTagged = head.matches();
+            if (isTagged || untagged.matches()) {
                 syntax = candidate;
-                name = head.group(1);
-                objectStart = buffer.length() - 1;
-                depth = 1;
-                pythonArguments = new PythonArguments();
-                pythonArguments.accept(buffer.charAt(objectStart));
-                state = State.OBJECT;
+                isUntagged = !isTagged;
+                startObject(isTagged ? head : untagged);
                 return;
             }
-            isPartialMatch |= head.hitEnd();
+            isPartialMatch |= head.hitEnd() || untagged.hitEnd();
         }
         if (afterCall) {
             Matcher last = syntax.closingPattern.matcher(buffer);
@@ -167,11 +206,43 @@ public final class CallScanner {
         }
     }
 
+    private void startObject(Matcher head) {
+        name = head.group(1);
+        objectStart = buffer.length() - 1;
+        depth = 1;
+        inString = false;
+        escaped = false;
+        pythonArguments = new PythonArguments();
+        pythonArguments.accept(buffer.charAt(objectStart));
+        xmlArguments = new XmlArguments(buffer);
+        state = State.OBJECT;
+    }
+
+    /** Gives up a call as soon as it is broken, so that it does not hide a later one. */
+    private void readObject(char next) {
+        if (syntax.arguments == CallFormat.Arguments.JSON && next == (inString ? '\n' : '<')) {
+            emitPrefixAsText(
+                    buffer.substring(0, buffer.length() - 1).stripTrailing().length());
+        } else if (syntax.arguments == CallFormat.Arguments.XML
+                && (!xmlArguments.arePossible() || (escapesGrammar() && xmlArguments.areInterrupted()))) {
+            emitPrefixAsText(objectStart + 1);
+        } else if (endsObject(next)) {
+            objectEnd = buffer.length();
+            state = State.TERMINATOR;
+            findEnd();
+        }
+    }
+
+    /** Whether the current call may be a mere mention or draft. Decoding is not constrained in such places. */
+    private boolean escapesGrammar() {
+        return readsReasoning || isUntagged;
+    }
+
     private boolean endsObject(char next) {
         return switch (syntax.arguments) {
             case JSON -> endsJson(next);
             case PYTHON -> pythonArguments.accept(next);
-            case XML -> XmlArguments.areComplete(buffer, objectStart);
+            case XML -> xmlArguments.areComplete();
         };
     }
 
@@ -187,15 +258,37 @@ public final class CallScanner {
     }
 
     private void findEnd() {
-        Matcher terminator = syntax.terminator.matcher(buffer).region(objectEnd, buffer.length());
-        if (!terminator.matches()) {
-            if (!terminator.hitEnd()) {
-                emitPrefixAsText(objectEnd);
-            }
+        Matcher terminator = afterObject(isUntagged ? syntax.untaggedTerminator : syntax.terminator);
+        if (terminator.matches()) {
+            emitCalls();
             return;
         }
-        Optional<CallSyntax.Call> call = syntax.parse(name, buffer.substring(objectStart, objectEnd));
-        if (call.isEmpty()) {
+        Matcher nextHead = afterObject(syntax.chainedCallStart);
+        if (nextHead.matches()) {
+            if (parseCall()) {
+                startObject(nextHead);
+            } else {
+                emitPrefixAsText(objectEnd);
+            }
+        } else if (!terminator.hitEnd() && !nextHead.hitEnd()) {
+            emitPrefixAsText(objectEnd);
+        }
+    }
+
+    private Matcher afterObject(Pattern pattern) {
+        return pattern.matcher(buffer).region(objectEnd, buffer.length());
+    }
+
+    /** Adds the current call to {@link #unterminated}, and returns whether it is valid. */
+    private boolean parseCall() {
+        Optional<Call> call = syntax.parse(name, buffer.substring(objectStart, objectEnd), escapesGrammar());
+        call.ifPresent(unterminated::add);
+        return call.isPresent();
+    }
+
+    /** Emits the buffer as calls, or as text if its last call is invalid. */
+    private void emitCalls() {
+        if (!parseCall()) {
             emitBufferAsText();
             return;
         }
@@ -204,14 +297,20 @@ public final class CallScanner {
         buffer.setLength(0);
         state = State.TEXT;
         afterCall = true;
-        callCount++;
-        listener.call(call.get().name(), call.get().arguments());
+        for (Call call : unterminated) {
+            if (!reachedMaxCalls()) {
+                callCount++;
+                listener.call(call.name(), call.arguments());
+            }
+        }
+        unterminated.clear();
     }
 
     /** Emits the first {@code end} buffered characters as text, and rescans the rest. */
     private void emitPrefixAsText(int end) {
         String rest = buffer.substring(end);
         buffer.setLength(end);
+        position -= rest.length();
         emitBufferAsText();
         for (int i = 0; i < rest.length() && !reachedMaxCalls(); i++) {
             accept(rest.charAt(i));
@@ -225,6 +324,8 @@ public final class CallScanner {
         pendingWhitespace.setLength(0);
         buffer.setLength(0);
         state = State.TEXT;
+        unterminated.clear();
+        textEnd = position;
         hasText = true;
         afterCall = false;
     }

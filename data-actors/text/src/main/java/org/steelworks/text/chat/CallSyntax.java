@@ -1,23 +1,35 @@
 package org.steelworks.text.chat;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.steelworks.text.chat.ParsedAnswer.Call;
 
 /** Recognizes the parts of a call in one {@link CallFormat}. White space around tags may differ from the template's. */
 final class CallSyntax {
-    /** @param arguments a JSON object */
-    record Call(String name, String arguments) {}
-
     private static final JsonFactory JSON = new JsonFactory();
+    private static final JsonFactory UNIQUE_KEYS = JsonFactory.builder()
+            .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+            .build();
+    private static final JsonMapper EXACT_NUMBERS = JsonMapper.builder()
+            .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+            .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+            .build();
+    private static final Pattern NOTHING = Pattern.compile("(?!)");
+    /** The length is limited, because the start of a call is matched again at each character. */
+    private static final String ID = "[\\w-]{1,256}+";
+
     private static final String SPACE = "\\s*+";
     private static final Set<String> METADATA_KEYS = Set.of("name", "id", "type");
 
@@ -28,6 +40,14 @@ final class CallSyntax {
     final Pattern firstCallStart;
     /** Like {@link #firstCallStart}, for a call that directly follows another. */
     final Pattern nextCallStart;
+    /** Like {@link #firstCallStart}, for an XML call that lacks its outer opening tag. */
+    final Pattern untaggedCallStart;
+    /** Like {@link #firstCallStart}, for an XML call after one that lacks its terminator. */
+    final Pattern chainedCallStart;
+    /** Matches the outer closing tag after a call that lacks the opening one. */
+    final Pattern untaggedTerminator;
+    /** Whether the end of the turn may replace the terminator. */
+    final boolean mayEndWithTurn;
     /** Matches the text after the JSON object of every call. */
     final Pattern terminator;
     /** Matches the text after the last call's terminator. */
@@ -38,17 +58,16 @@ final class CallSyntax {
     final CallFormat.Arguments arguments;
 
     private final boolean isObject;
-    private final Map<String, JsonNode> schemas;
+    private final CallOptions options;
 
-    /** @param schemas the {@code parameters} of each callable function, by name */
-    CallSyntax(CallFormat format, Map<String, JsonNode> schemas) {
-        this.schemas = schemas;
+    CallSyntax(CallFormat format, CallOptions options) {
+        this.options = options;
         arguments = format.arguments();
         isObject = format.isJsonObject();
         isBare = format.opening().isEmpty();
         String name = isObject
                 ? "()"
-                : schemas.keySet().stream().map(Pattern::quote).collect(Collectors.joining("|", "(", ")"))
+                : options.schemas().keySet().stream().map(Pattern::quote).collect(Collectors.joining("|", "(", ")"))
                         + lenientPattern(format.beforeArguments());
         String head = SPACE + name + SPACE + "\\" + arguments.firstCharacter;
         int terminatorLength = format.terminator().length();
@@ -58,6 +77,15 @@ final class CallSyntax {
                 "(?:" + lenientPattern(format.separator().substring(terminatorLength)) + "|" + opening + ")" + head);
         terminator = Pattern.compile(lenientPattern(format.terminator()));
         closingPattern = Pattern.compile(lenientPattern(format.closing().substring(terminatorLength)));
+        boolean isXml = arguments == CallFormat.Arguments.XML;
+        boolean hasOuterTags = isXml
+                && format.opening().lastIndexOf(XmlArguments.FUNCTION) > 0
+                && !format.closing().isEmpty();
+        String function = lenientPattern(XmlArguments.FUNCTION);
+        untaggedCallStart = hasOuterTags ? Pattern.compile(function + head) : NOTHING;
+        chainedCallStart = hasOuterTags ? Pattern.compile("(?:" + function + "|" + opening + ")" + head) : NOTHING;
+        untaggedTerminator = terminatorLength > 0 ? terminator : closingPattern;
+        mayEndWithTurn = isXml || isObject;
     }
 
     private static String lenientPattern(String part) {
@@ -65,7 +93,7 @@ final class CallSyntax {
                 .distinct()
                 .map(text -> Stream.of(text.split("\\s+|(?<=[>\\]])"))
                         .filter(word -> !word.isBlank())
-                        .map(word -> SPACE + Pattern.quote(word).replace(CallFormat.ID_PLACEHOLDER, "\\E[\\w-]++\\Q"))
+                        .map(word -> SPACE + Pattern.quote(word).replace(CallFormat.ID_PLACEHOLDER, "\\E" + ID + "\\Q"))
                         .collect(Collectors.joining()))
                 .collect(Collectors.joining("|", "(?:", ")"));
     }
@@ -74,24 +102,47 @@ final class CallSyntax {
      * The call that a JSON object or the arguments describe; empty if it is malformed or names an unknown function.
      *
      * @param name group 1 of {@link #firstCallStart} or {@link #nextCallStart}
+     * @param escapesGrammar whether the call is in a place where decoding is never constrained
      */
-    Optional<Call> parse(String name, String text) {
-        return switch (arguments) {
-            case JSON -> parseJson(name, text);
-            case PYTHON -> PythonArguments.parse(text).map(values -> new Call(name, ToolText.json(values)));
-            case XML ->
-                XmlArguments.parse(text, schemas.get(name)).map(values -> new Call(name, ToolText.json(values)));
-        };
+    Optional<Call> parse(String name, String text, boolean escapesGrammar) {
+        Optional<Call> call =
+                switch (arguments) {
+                    case JSON -> parseJson(name, text);
+                    case PYTHON -> PythonArguments.parse(text).map(values -> new Call(name, ToolText.json(values)));
+                    case XML ->
+                        XmlArguments.parse(
+                                        text,
+                                        options.schemas().get(name),
+                                        options.constraints().containsKey(name))
+                                .map(values -> new Call(name, ToolText.json(values)));
+                };
+        return call.filter(found -> {
+            CallOptions.Constraint constraint = options.constraints().get(found.name());
+            return !escapesGrammar
+                    || constraint == null
+                    || constraint.allows(arguments, isObject ? found.arguments() : text);
+        });
     }
 
     private Optional<Call> parseJson(String name, String json) {
         try {
             Call call = isObject ? parseCallObject(json) : new Call(name, json);
-            return schemas.containsKey(call.name()) && isJsonObject(call.arguments())
-                    ? Optional.of(call)
+            return options.schemas().containsKey(call.name()) && isJsonObject(call.arguments())
+                    ? Optional.of(new Call(call.name(), withUniqueKeys(call.arguments())))
                     : Optional.empty();
         } catch (IOException e) {
             return Optional.empty();
+        }
+    }
+
+    /** A repeated key keeps its last value, because the parsers of clients differ in that. */
+    private static String withUniqueKeys(String json) throws IOException {
+        try (JsonParser parser = UNIQUE_KEYS.createParser(json)) {
+            parser.nextToken();
+            parser.skipChildren();
+            return json;
+        } catch (JsonParseException repeated) {
+            return ToolText.json(EXACT_NUMBERS.readTree(json));
         }
     }
 

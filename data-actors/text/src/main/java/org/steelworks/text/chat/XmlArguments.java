@@ -18,47 +18,110 @@ import java.util.regex.Pattern;
 /**
  * Reads the arguments of a call such as {@code <function=f><parameter=days>2</parameter></function>}, from the bracket
  * after the function's name to the end. Strings are neither quoted nor escaped, so only the tool's schema tells a
- * number from a string of digits.
+ * number from a string of digits. An instance finds the end of streamed arguments.
  */
 final class XmlArguments {
+    static final String FUNCTION = "<function=";
+
     private static final String END = "</function>";
+    private static final String PARAMETER = "<parameter=";
     private static final String PARAMETER_END = "</parameter>";
-    /** A value loses one line break on each side, and keeps all other white space. */
-    private static final Pattern PARAMETER = Pattern.compile(
-            "\\s*+<parameter=([^<>\\n]++)>\\n?+(.*?)\\n?</parameter>(?=\\s*+(?:<parameter=|\\z))", Pattern.DOTALL);
+    /** Where a value may end. Group 1 is its closing tag, and group 2 the next parameter's name. */
+    private static final Pattern BORDER = Pattern.compile("(</parameter>\\s*+)?(?:<parameter=([^<>\\n]++)>|\\z)");
 
     private static final int MAX_SCHEMAS = 1000;
 
-    private XmlArguments() {}
+    private final StringBuilder text;
+    /** The index of the first tag, or of the text's end while there is only white space. */
+    private int firstTag;
 
-    /** Whether the arguments that begin at {@code start} end with the text. A value may contain the closing tag. */
-    static boolean areComplete(StringBuilder text, int start) {
-        int end = text.length() - END.length();
-        if (end <= start || text.indexOf(END, end) < 0) {
+    /** @param text a growing text that now ends with the bracket after the function's name */
+    XmlArguments(StringBuilder text) {
+        this.text = text;
+        this.firstTag = text.length();
+    }
+
+    /** Whether the text can still become arguments. It must be asked after each character. */
+    boolean arePossible() {
+        if (firstTag == text.length() - 1 && Character.isWhitespace(text.charAt(firstTag))) {
+            firstTag++;
+        }
+        String start = text.substring(firstTag, Math.min(text.length(), firstTag + PARAMETER.length()));
+        return PARAMETER.startsWith(start) || END.startsWith(start);
+    }
+
+    /** Whether the arguments end with the text. A value may contain the closing tag. */
+    boolean areComplete() {
+        if (!endsAt(text.length(), END)) {
             return false;
         }
-        String parameters = text.substring(start + 1, end).stripTrailing();
-        return !parameters.contains("<parameter=") || parameters.endsWith(PARAMETER_END);
+        int end = text.length() - END.length();
+        while (end > firstTag && Character.isWhitespace(text.charAt(end - 1))) {
+            end--;
+        }
+        return end == firstTag || endsAt(end, PARAMETER_END);
+    }
+
+    /** Whether the text ends with the start of another function. */
+    boolean areInterrupted() {
+        return endsAt(text.length(), FUNCTION);
+    }
+
+    private boolean endsAt(int end, String tag) {
+        return end - tag.length() >= firstTag && tag.contentEquals(text.subSequence(end - tag.length(), end));
     }
 
     /**
-     * Parses complete arguments. Returns empty if they are malformed.
+     * Parses complete arguments. Returns empty if they are malformed. A parameter may lack its closing tag before the
+     * next one, and a repeated parameter has its last value.
      *
      * @param schema the function's {@code parameters}
+     * @param isConstrained whether the text follows a grammar, which omits no tag
      */
-    static Optional<JsonNode> parse(String text, JsonNode schema) {
-        String parameters = text.substring(1, text.length() - END.length()).stripTrailing();
+    static Optional<JsonNode> parse(String text, JsonNode schema, boolean isConstrained) {
+        String parameters = text.substring(1, text.length() - END.length()).strip();
         ObjectNode arguments = JsonNodeFactory.instance.objectNode();
-        Matcher parameter = PARAMETER.matcher(parameters);
-        for (int at = 0; at < parameters.length(); at = parameter.end()) {
-            if (!parameter.region(at, parameters.length()).lookingAt()
-                    || arguments.has(parameter.group(1))
-                    || parameter.group(2).contains("\n<parameter=")) {
+        Matcher border = BORDER.matcher(parameters);
+        if (!border.lookingAt() || border.group(1) != null) {
+            return Optional.empty();
+        }
+        while (border.group(2) != null) {
+            String name = border.group(2);
+            int start = border.end();
+            do {
+                if (!border.find()) {
+                    return Optional.empty();
+                }
+            } while (border.group(1) == null && (isConstrained || !startsParameter(parameters, start, border, schema)));
+            String value = parameters.substring(start, border.start());
+            if (border.group(1) == null && (value.contains(FUNCTION) || value.contains(END))) {
+                // The next parameter belongs to another call.
                 return Optional.empty();
             }
-            arguments.set(parameter.group(1), typed(parameter.group(2), schemasOf(parameter.group(1), schema)));
+            arguments.set(name, typed(withoutLineBreaks(value), schemasOf(name, schema)));
         }
         return Optional.of(arguments);
+    }
+
+    /**
+     * Whether an opening tag within a value starts the next parameter. In the middle of a line, it must name a declared
+     * parameter, and either end the line or be in a call that is written without line breaks.
+     */
+    private static boolean startsParameter(String text, int valueStart, Matcher tag, JsonNode schema) {
+        String name = tag.group(2);
+        if (name == null) {
+            return false;
+        }
+        return text.charAt(tag.start() - 1) == '\n'
+                || ((text.charAt(valueStart) != '\n' || text.startsWith("\n", tag.end()))
+                        && withBranches(List.of(schema), schema).stream()
+                                .anyMatch(object -> object.path("properties").has(name)));
+    }
+
+    /** A value loses one line break on each side, and keeps all other white space. */
+    private static String withoutLineBreaks(String value) {
+        String rest = value.startsWith("\n") ? value.substring(1) : value;
+        return rest.endsWith("\n") ? rest.substring(0, rest.length() - 1) : rest;
     }
 
     /** A value is a string unless it is a literal of another type that its schema allows. */

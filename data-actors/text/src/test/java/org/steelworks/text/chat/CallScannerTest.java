@@ -53,7 +53,10 @@ class CallScannerTest {
     private static String scan(CallFormat format, int maxCalls, JsonNode schema, String answer, int chunkSize) {
         StringBuilder parts = new StringBuilder();
         CallScanner scanner = new CallScanner(
-                List.of(format), Map.of("tide", schema), ReasoningTags.ANGLE, maxCalls, new CallScanner.Listener() {
+                new CallOptions(List.of(format), Map.of("tide", schema)),
+                ReasoningTags.ANGLE,
+                maxCalls,
+                new CallScanner.Listener() {
                     @Override
                     public void text(String text) {
                         parts.append(text);
@@ -135,10 +138,8 @@ class CallScannerTest {
     void shouldReturnMalformedXmlAndPythonCallsAsText() {
         for (String answer : List.of(
                 xml("at", "1").replace("tide", "tides"),
-                xml("at", "1", "at", "2"),
-                xml("at", "1", "port", "a").replaceFirst("</parameter>\n", ""),
                 xml("at", "1").replace("</parameter>", ""),
-                xml("at", "1").replace("</tool_call>", ""),
+                xml("at", "1").replace("</tool_call>", "</tool_"),
                 xml().replace("</function>", "words</function>"))) {
             assertThat(scan(XML, 9, answer)).isEqualTo(answer);
         }
@@ -213,7 +214,7 @@ class CallScannerTest {
                 CALL.replace("1.50", "\"open"),
                 CALL.replace("}}", "}} {}"),
                 CALL.replace("{\"at\": 1.50}", "[]"),
-                CALL.replace("</tool_call>", ""),
+                CALL.replace("</tool_call>", "words"),
                 "<tool_call></tool_call>")) {
             assertThat(scan(CallFormat.PLAIN, 9, answer)).isEqualTo(answer);
         }

@@ -108,8 +108,8 @@ class MessageLayoutTest {
                 layout.at("/answered/text").asText().substring(prompt.length()).replace("<|end|>", "");
         List<String> parts = new ArrayList<>();
         CallScanner scanner = new CallScanner(
-                renderer.toolSupport().formats(),
-                Map.of("tide", cases.at("/tools/0/function/parameters")),
+                new CallOptions(
+                        renderer.toolSupport().formats(), Map.of("tide", cases.at("/tools/0/function/parameters"))),
                 renderer.reasoningTags(),
                 9,
                 new CallScanner.Listener() {

@@ -25,13 +25,13 @@ class ReasoningScannerTest {
                     .mapToObj(WORDS::get)
                     .collect(Collectors.joining());
             boolean startsInside = random.nextBoolean();
-            ReasoningScanner scanner = new ReasoningScanner(ReasoningTags.ANGLE, startsInside);
+            ReasoningScanner scanner = new ReasoningScanner(ReasoningTags.ANGLE, startsInside, CallOptions.NONE);
             List<Parts> parts = new ArrayList<>();
             int chunkSize = 1 + random.nextInt(12);
             for (int offset = 0; offset < text.length(); offset += chunkSize) {
                 parts.add(scanner.accept(text.substring(offset, Math.min(text.length(), offset + chunkSize))));
             }
-            parts.add(scanner.end());
+            parts.add(scanner.end(true));
 
             assertThat(joined(parts, part -> part.block() + part.gap() + part.answer()))
                     .isEqualTo(text);

@@ -14,7 +14,7 @@ import org.steelworks.gpu.generate.GenerationListener;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.gpu.generate.TopLogProbs;
-import org.steelworks.text.chat.CallFormat;
+import org.steelworks.text.chat.CallOptions;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Starts and tracks the generation of all choices of one request. */
@@ -47,9 +47,9 @@ final class ActiveCompletion {
     void begin(Choice.Listener choiceListener) {
         long seed = params.samplingParams().seed().orElseGet(() -> ThreadLocalRandom.current()
                 .nextLong());
-        List<CallFormat> toolCallFormats = params.tools().callable().isEmpty() ? List.of() : model.callFormats();
+        CallOptions calls = params.reasoning().map(ReasoningOptions::calls).orElse(CallOptions.NONE);
         Set<Integer> tagTokenIds =
-                !toolCallFormats.isEmpty() || !params.grammars().isEmpty()
+                !calls.formats().isEmpty() || !params.grammars().isEmpty()
                         ? model.markupTokenIds()
                         : params.reasoning().isPresent() ? model.reasoningTokenIds() : Set.of();
         for (int index = 0; index < params.choiceCount(); index++) {
@@ -64,10 +64,10 @@ final class ActiveCompletion {
                     params.samplingParams().stopStrings(),
                     params.topLogprobs() >= 0,
                     params.reasoning(),
-                    toolCallFormats.isEmpty()
+                    calls.formats().isEmpty()
                             ? choiceListener
                             : new ToolCallExtractor(
-                                    index, params.tools(), toolCallFormats, model.reasoningTags(), choiceListener)));
+                                    index, params.tools(), calls, model.reasoningTags(), choiceListener)));
         }
         for (int index = 0; index < choices.size(); index++) {
             begin(index, seed + index % params.samplingParams().choices());

@@ -13,6 +13,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.TextNode;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,12 +22,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.steelworks.text.chat.CallFormat;
+import org.steelworks.text.chat.CallOptions;
 import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.grammar.ArgumentGrammar;
+import org.steelworks.text.grammar.Automaton;
 import org.steelworks.text.grammar.Grammar;
 import org.steelworks.text.grammar.JsonGrammar;
 import org.steelworks.text.grammar.RefusedSchema;
 import org.steelworks.text.grammar.SchemaCompiler;
+import org.steelworks.text.grammar.TokenTrie;
 
 /**
  * Builds the constrained-decoding grammar for a request's {@code response_format}, {@code tool_choice} and strict
@@ -91,6 +95,26 @@ final class AnswerGrammar {
                 return byName;
             });
         }
+    }
+
+    /** Returns the calls that the answer may contain, for a model with these formats. */
+    CallOptions callOptions(List<CallFormat> formats) {
+        if (tools.callable().isEmpty()) {
+            return CallOptions.NONE;
+        }
+        Map<String, CallOptions.Constraint> constraints = new HashMap<>();
+        tools.callable().forEach((name, function) -> {
+            if (isConstrained(function)) {
+                constraints.put(name, (syntax, arguments) -> new Automaton(
+                                argumentGrammars.get(syntax).get(name), TokenTrie.NONE)
+                        .matches(arguments));
+            }
+        });
+        return new CallOptions(formats, tools.schemas(), constraints);
+    }
+
+    private boolean isConstrained(RequestFields function) {
+        return tools.required() || function.flag("strict");
     }
 
     /** Whether the answer may be free text. */
@@ -231,7 +255,7 @@ final class AnswerGrammar {
     }
 
     private Grammar arguments(RequestFields function, CallFormat.Arguments syntax) {
-        boolean isFree = !tools.required() && !function.flag("strict");
+        boolean isFree = !isConstrained(function);
         JsonNode schema =
                 function.node("parameters").filter(given -> !given.isEmpty()).orElse(NO_PARAMETERS);
         return compiled(function.path("parameters"), () -> switch (syntax) {

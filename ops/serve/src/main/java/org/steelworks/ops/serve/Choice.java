@@ -95,7 +95,8 @@ final class Choice implements GenerationListener {
         this.listener = listener;
         this.detokenizer = detokenizer;
         this.stopStrings = new StopStringMatcher(stopStrings);
-        this.reasoning = options.map(chosen -> new ReasoningScanner(chosen.tags(), chosen.startsInReasoning()))
+        this.reasoning = options.map(
+                        chosen -> new ReasoningScanner(chosen.tags(), chosen.startsInReasoning(), chosen.calls()))
                 .orElse(null);
         this.separateReasoning = options.filter(ReasoningOptions::separate).isPresent();
     }
@@ -218,7 +219,7 @@ final class Choice implements GenerationListener {
             append(detokenizer.flush());
         }
         if (!stopStrings.found() && reasoning != null) {
-            route(reasoning.end());
+            route(reasoning.end(end == Completion.FinishReason.STOP_TOKEN));
         }
         if (!stopStrings.found()) {
             emit(stopStrings.flush(), token -> true);

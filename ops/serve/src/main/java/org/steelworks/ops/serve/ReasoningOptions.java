@@ -1,5 +1,6 @@
 package org.steelworks.ops.serve;
 
+import org.steelworks.text.chat.CallOptions;
 import org.steelworks.text.chat.ReasoningTags;
 
 /**
@@ -7,5 +8,6 @@ import org.steelworks.text.chat.ReasoningTags;
  *
  * @param startsInReasoning whether the prompt ends inside an open reasoning block
  * @param separate whether reasoning is returned in {@code reasoning_content} instead of {@code content}
+ * @param calls the calls that may follow the reasoning, or end it
  */
-record ReasoningOptions(ReasoningTags tags, boolean startsInReasoning, boolean separate) {}
+record ReasoningOptions(ReasoningTags tags, boolean startsInReasoning, boolean separate, CallOptions calls) {}

@@ -101,7 +101,8 @@ final class RequestParser {
         if (separate || !tools.callable().isEmpty() || model.reasoningTags() == ReasoningTags.SQUARE) {
             boolean startsInReasoning = model.opensReasoning(conversation);
             boolean mayReason = model.supportsReasoning() && !model.closesReasoning(prompt);
-            reasoning = Optional.of(new ReasoningOptions(model.reasoningTags(), startsInReasoning, separate));
+            reasoning = Optional.of(new ReasoningOptions(
+                    model.reasoningTags(), startsInReasoning, separate, grammar.callOptions(model.callFormats())));
             grammars = grammar.grammars(startsInReasoning, mayReason);
         }
         return new GenerationRequest(

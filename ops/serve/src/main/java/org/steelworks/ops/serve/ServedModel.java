@@ -215,9 +215,7 @@ final class ServedModel implements AutoCloseable {
 
     /** The special tokens that mark reasoning or tool calls. */
     Set<Integer> markupTokenIds() {
-        return specialTokensIn(reasoningTags().open()
-                + reasoningTags().close()
-                + callFormats().stream().map(CallFormat::text).collect(Collectors.joining("\n")));
+        return specialTokensIn(chat.markup());
     }
 
     private Set<Integer> specialTokensIn(String markup) {

@@ -3,6 +3,7 @@ package org.steelworks.ops.serve;
 import java.util.List;
 import java.util.UUID;
 import org.steelworks.text.chat.CallFormat;
+import org.steelworks.text.chat.CallOptions;
 import org.steelworks.text.chat.CallScanner;
 import org.steelworks.text.chat.ReasoningTags;
 
@@ -20,15 +21,11 @@ final class ToolCallExtractor implements Choice.Listener, CallScanner.Listener {
     private List<OutputToken> tokens = List.of();
 
     ToolCallExtractor(
-            int choiceIndex,
-            ToolOptions tools,
-            List<CallFormat> formats,
-            ReasoningTags tags,
-            Choice.Listener downstream) {
+            int choiceIndex, ToolOptions tools, CallOptions calls, ReasoningTags tags, Choice.Listener downstream) {
         this.choiceIndex = choiceIndex;
         this.downstream = downstream;
-        this.scanner = new CallScanner(formats, tools.schemas(), tags, tools.parallel() ? Integer.MAX_VALUE : 1, this);
-        this.shortIds = formats.get(0).text().contains(CallFormat.ID_PLACEHOLDER);
+        this.scanner = new CallScanner(calls, tags, tools.parallel() ? Integer.MAX_VALUE : 1, this);
+        this.shortIds = calls.formats().get(0).text().contains(CallFormat.ID_PLACEHOLDER);
         this.callFinishReason = tools.legacy() ? "function_call" : "tool_calls";
     }
 

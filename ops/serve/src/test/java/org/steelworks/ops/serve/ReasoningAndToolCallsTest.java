@@ -44,6 +44,10 @@ class ReasoningAndToolCallsTest {
     private static final String TAGGED_CALL_TEMPLATE = "<call>{{ c.function | tojson }}</call>";
     private static final String BARE_CALL_TEMPLATE =
             "{{ raise_exception('one call') if not loop.first }}{{ c.function | tojson }}";
+    private static final String XML_CALL_TEMPLATE =
+            "{{ '\\n' if not loop.first }}<call>\n<function={{ c.function.name }}>\n{% for k, v in c.function.arguments | items %}"
+                    + "<parameter={{ k }}>\n{{ v }}\n</parameter>\n{% endfor %}</function>\n</call>";
+    private static final String FUNCTION = "\n<function=f>\n<parameter=a>\n7\n</parameter>\n</function>\n";
     private static final String ID_LENGTH_CHECK = "{{ raise_exception('bad id') if c.id | length != 9 }}";
     private static final String THINKING_TOGGLE = "{{ '<think></think>\\n' if enable_thinking is false }}";
     private static final String CALL = "{'name': 'f', 'arguments': {'a': 7}}";
@@ -166,8 +170,7 @@ class ReasoningAndToolCallsTest {
                 "</calls>");
         model(
                 "xml",
-                "{{ '\\n' if not loop.first }}<call>\n<function={{ c.function.name }}>\n{% for k, v in c.function.arguments | items %}"
-                        + "<parameter={{ k }}>\n{{ v }}\n</parameter>\n{% endfor %}</function>\n</call>",
+                XML_CALL_TEMPLATE,
                 "",
                 Set.of("<call>"),
                 "<call>",
@@ -211,6 +214,13 @@ class ReasoningAndToolCallsTest {
                 "[/THINK]",
                 "[CALLS]",
                 "f[ARGS]{'a': 7}");
+        Set<String> tags = Set.of("<think>", "<call>", "</call>");
+        String opens = "{{ '<think>\\n' }}";
+        model("openXml", XML_CALL_TEMPLATE, opens, tags, "Hm.", "\n\n", "<call>", FUNCTION, "</call>");
+        model("openJson", TAGGED_CALL_TEMPLATE, "", tags, "<think>", "Hm.", "\n\n", "<call>", CALL);
+        model("openWrong", TAGGED_CALL_TEMPLATE, opens, tags, "Hm.", "<call>", SCHEMA_VIOLATING_CALL, "</call>");
+        model("untagged", XML_CALL_TEMPLATE, "", tags, FUNCTION, FUNCTION.replace('7', '8'), "</call>");
+        model("untaggedWrong", XML_CALL_TEMPLATE, "", tags, FUNCTION.replace('7', '1'));
         inline = serve(ReasoningOutput.INLINE);
         separate = serve(ReasoningOutput.SEPARATE);
     }
@@ -257,15 +267,19 @@ class ReasoningAndToolCallsTest {
     }
 
     private String post(Serving server, String model, String messages, String fields) throws Exception {
-        String body = "{'model':'" + model + "','temperature':0,'messages':[" + messages + "]" + fields + "}";
+        return post(
+                server, CHAT, "{'model':'" + model + "','temperature':0,'messages':[" + messages + "]" + fields + "}");
+    }
+
+    private String post(Serving server, String path, String body) throws Exception {
         HttpResponse<String> response = client.send(
-                HttpRequest.newBuilder(URI.create(server.url() + CHAT))
+                HttpRequest.newBuilder(URI.create(server.url() + path))
                         .POST(HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')))
                         .build(),
                 HttpResponse.BodyHandlers.ofString());
         String type = response.headers().firstValue("Content-Type").orElse("").replaceFirst(";.*", "");
         assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
-        assertThat(CONTRACT.violations("POST", CHAT, 200, type, response.body()))
+        assertThat(CONTRACT.violations("POST", path, 200, type, response.body()))
                 .isEmpty();
         return response.body();
     }
@@ -343,6 +357,57 @@ class ReasoningAndToolCallsTest {
                 .isEqualTo(new Reply("", "<think>" + REASONING_WITH_CALL + "</think>", PARSED_CALL, "tool_calls"));
         assertThat(ask(inline, model, REQUIRED_TOOLS))
                 .isEqualTo(new Reply(REASONING_WITH_CALL, "", PARSED_CALL, "tool_calls"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"openXml", "openJson"})
+    void shouldReturnTheCallThatEndsUnclosedReasoning(String model) throws Exception {
+        for (String tools : List.of(TOOLS, STRICT_TOOLS, TOOLS + ",'stop':'</call>'")) {
+            assertThat(ask(separate, model, tools)).isEqualTo(new Reply("Hm.", "", PARSED_CALL, "tool_calls"));
+            assertThat(ask(inline, model, tools)).isEqualTo(new Reply("", "Hm.", PARSED_CALL, "tool_calls"));
+        }
+        Reply cutOff = ask(separate, model, TOOLS + ",'max_tokens':5");
+        assertThat(cutOff.reasoning()).startsWith("Hm.\n\n<call>");
+        assertThat(cutOff).isEqualTo(new Reply(cutOff.reasoning(), "", "", "length"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"openXml", "openJson"})
+    void shouldReturnTheCallThatEndsUnclosedReasoningAsAResponseItem(String model) throws Exception {
+        String request = "{'model':'" + model + "','temperature':0,'input':'hi','tools':[{'type':'function','name':'f',"
+                + "'strict':false,'parameters':{'properties':{'a':{'type':'integer'}}}}]";
+        String stream = post(inline, "/v1/responses", request + ",'stream':true}");
+
+        for (JsonNode response : List.of(
+                JSON.readTree(post(inline, "/v1/responses", request + "}")),
+                JSON.readTree(stream.substring(stream.lastIndexOf("data: ") + "data: ".length()))
+                        .get("response"))) {
+            assertThat(response.get("output"))
+                    .extracting(item -> item.get("type").asText())
+                    .containsExactly("reasoning", "function_call");
+            assertThat(response.at("/output/0/content/0/text").asText()).isEqualTo("Hm.");
+            assertThat(response.at("/usage/output_tokens_details/reasoning_tokens")
+                            .asInt())
+                    .isEqualTo(model.equals("openXml") ? 1 : 2);
+            assertThat(response.at("/output/1/arguments").asText()).isEqualTo("{\"a\": 7}");
+        }
+    }
+
+    @Test
+    void shouldReturnCallsWithoutTheirOuterTags() throws Exception {
+        assertThat(ask(inline, "untagged", TOOLS))
+                .isEqualTo(new Reply("", "", PARSED_CALL + "f{'a': 8}", "tool_calls"));
+        assertThat(ask(separate, "untagged", STRICT_TOOLS + ",'parallel_tool_calls':false"))
+                .isEqualTo(new Reply("", "", PARSED_CALL, "tool_calls"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"openWrong", "untaggedWrong"})
+    void shouldHoldAnUnconstrainedCallToAStrictSchema(String model) throws Exception {
+        assertThat(ask(inline, model, TOOLS).calls()).isEqualTo("f{'a': 1}");
+        Reply strict = ask(inline, model, STRICT_TOOLS);
+        assertThat(strict.calls()).isEmpty();
+        assertThat(strict.content()).contains("1");
     }
 
     @Test

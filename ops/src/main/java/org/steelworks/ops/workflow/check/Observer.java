@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.steelworks.eval.inference.AnswerBudget;
 import org.steelworks.eval.inference.GenerationDefaults;
@@ -21,9 +22,9 @@ import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Sampling;
-import org.steelworks.text.chat.CallFormat;
-import org.steelworks.text.chat.CallScanner;
+import org.steelworks.text.chat.CallOptions;
 import org.steelworks.text.chat.ChatRequest;
+import org.steelworks.text.chat.ParsedAnswer;
 import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.chat.ToolCall;
 import org.steelworks.text.chat.template.value.RefusedConversation;
@@ -101,41 +102,35 @@ final class Observer {
         if (probe.chat().isEmpty()) {
             return new Answer("", result.text(), List.of(), stopped);
         }
-        List<CallFormat> formats = probe.hasTools() ? model.chat().toolCallFormats() : List.of();
-        int[] ids = result.ids().stream()
-                .limit(result.ids().size() - (stopped ? 1L : 0L))
-                .mapToInt(Integer::intValue)
-                .toArray();
-        // The tags of a call may be special tokens.
-        Reasoning parts = Reasoning.split(
-                formats.isEmpty() ? result.text() : tokenizer.decode(ids, false),
-                opensReasoning,
-                tokenizer.reasoningTags());
-        if (formats.isEmpty()) {
-            return new Answer(parts.text(), parts.answer(), List.of(), stopped);
+        CallOptions options = CallOptions.NONE;
+        String output = result.text();
+        if (probe.hasTools() && !model.chat().toolCallFormats().isEmpty()) {
+            Map<String, JsonNode> schemas = new HashMap<>();
+            probe.chat()
+                    .get()
+                    .tools()
+                    .forEach(tool -> schemas.put(tool.at("/function/name").asText(), tool.at("/function/parameters")));
+            options = new CallOptions(model.chat().toolCallFormats(), schemas);
+            output = withMarkup(result.ids().subList(0, result.ids().size() - (stopped ? 1 : 0)));
         }
-        Map<String, JsonNode> schemas = new HashMap<>();
-        probe.chat()
-                .get()
-                .tools()
-                .forEach(tool -> schemas.put(tool.at("/function/name").asText(), tool.at("/function/parameters")));
-        StringBuilder content = new StringBuilder();
-        List<ToolCall> calls = new ArrayList<>();
-        CallScanner scanner = new CallScanner(
-                formats, schemas, tokenizer.reasoningTags(), Integer.MAX_VALUE, new CallScanner.Listener() {
-                    @Override
-                    public void text(String text) {
-                        content.append(text);
-                    }
+        ParsedAnswer answer = ParsedAnswer.of(output, tokenizer.reasoningTags(), opensReasoning, options, stopped);
+        List<ToolCall> calls = answer.calls().stream()
+                .map(call -> ModelServer.call(call.name(), TextNode.valueOf(call.arguments())))
+                .toList();
+        return new Answer(answer.reasoning(), answer.content(), calls, stopped);
+    }
 
-                    @Override
-                    public void call(String name, String arguments) {
-                        calls.add(ModelServer.call(name, TextNode.valueOf(arguments)));
-                    }
-                });
-        scanner.accept(parts.answer());
-        scanner.end(stopped);
-        return new Answer(parts.text(), content.toString(), calls, stopped);
+    /** Decodes an answer without special tokens, except those that are tags of reasoning or calls. */
+    private String withMarkup(List<Integer> ids) throws IOException {
+        String markup = model.chat().markup();
+        Set<Integer> hidden = tokenizer.specialTokens().byText().entrySet().stream()
+                .filter(token -> !markup.contains(token.getKey()))
+                .map(Map.Entry::getValue)
+                .collect(Collectors.toSet());
+        return text(ids.stream()
+                .filter(id -> !hidden.contains(id))
+                .mapToInt(Integer::intValue)
+                .toArray());
     }
 
     /** The prompts that servers commonly compute in place of the model's own. */

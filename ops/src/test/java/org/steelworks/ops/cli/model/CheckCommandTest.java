@@ -78,7 +78,12 @@ class CheckCommandTest {
                         folder.resolve("calls"),
                         CALLS,
                         Set.of(),
-                        List.of("<call>{\"name\": \"get_weather\", \"arguments\": {\"city\": \"Oslo\"}}</call>")));
+                        List.of("<call>{\"name\": \"get_weather\", \"arguments\": {\"city\": \"Oslo\"}}</call>")),
+                ScriptedModel.write(
+                        folder.resolve("hasty"),
+                        CALLS,
+                        Set.of("<call>"),
+                        List.of("<think>", "Hm.", "<call>", "{\"name\": \"get_weather\", \"arguments\": {}}")));
         serving = Serving.start(new Serving.Options(
                 models.stream().map(Path::toString).toList(),
                 null,
@@ -183,6 +188,16 @@ class CheckCommandTest {
                 .containsOnly("0");
         assertThat(report.path("requests").findValuesAsText("name").contains("get_weather"))
                 .isEqualTo(name.equals("calls"));
+    }
+
+    @Test
+    void shouldFindTheCallThatEndsUnclosedReasoningAsTheServerDoes() throws IOException {
+        JsonNode report = check(folder.resolve("hasty"), served(), "--served-model", "hasty");
+
+        assertThat(report.path("causes")).as(report.toString()).isEmpty();
+        assertThat(report.path("requests").findValues("model").stream()
+                        .flatMap(answer -> answer.findValuesAsText("name").stream()))
+                .contains("get_weather");
     }
 
     @ParameterizedTest
