@@ -146,7 +146,8 @@ final class Observer {
             modes.removeIf(ids -> Arrays.equals(ids, prompt));
             prompts.put(Observation.Prompt.OTHER_THINKING, modes);
         }
-        model.conventions().bos(tokenizer).ifPresent(bos -> {
+        int bos = bos();
+        if (bos >= 0 && bos < model.spec().vocabSize()) {
             prompts.put(
                     Observation.Prompt.EXTRA_BOS,
                     List.of(IntStream.concat(IntStream.of(bos), Arrays.stream(prompt))
@@ -154,7 +155,7 @@ final class Observer {
             if (prompt[0] == bos && prompt.length > 1) {
                 prompts.put(Observation.Prompt.MISSING_BOS, List.of(Arrays.copyOfRange(prompt, 1, prompt.length)));
             }
-        });
+        }
         return prompts;
     }
 
@@ -186,8 +187,13 @@ final class Observer {
         return tokenizer.decode(ids, false);
     }
 
+    /** A GGUF file takes the token from {@code config.json} if the tokenizer names none. Negative if neither does. */
+    private int bos() throws IOException {
+        return model.conventions().bos(tokenizer).orElse(model.spec().bosId());
+    }
+
     private int[] withoutBos(int[] ids) throws IOException {
-        int bos = model.conventions().bos(tokenizer).orElse(-1);
+        int bos = bos();
         return Arrays.stream(ids).dropWhile(id -> id == bos).toArray();
     }
 
