@@ -2,7 +2,6 @@ package org.steelworks.checkpoint.gguf;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.core.family.GgufMapping;
 import org.steelworks.core.family.GgufMapping.Feature;
@@ -25,11 +24,13 @@ public final class GgufArchitecture {
     private final ModelSpec spec;
     private final GgufMapping mapping;
     private final GgufRope rope;
+    private final GgufLayers layers;
 
     private GgufArchitecture(ModelSpec spec, GgufMapping mapping) {
         this.spec = spec;
         this.mapping = mapping;
         this.rope = new GgufRope(spec, mapping);
+        this.layers = new GgufLayers(spec, mapping);
     }
 
     /**
@@ -87,7 +88,7 @@ public final class GgufArchitecture {
         rejectIf(unsupported, spec.family() + " with " + setting);
     }
 
-    /** Returns what the user must know about the file's context length, one sentence each. */
+    /** Returns what the user must know about the file's context length and layers, one sentence each. */
     public List<String> notes() {
         List<String> notes = new ArrayList<>();
         if (contextLength() < spec.maxPositions()) {
@@ -99,6 +100,7 @@ public final class GgufArchitecture {
                     + spec.rope().originalPositions() + " tokens: with a longer one, it uses LongRoPE's long factors"
                     + " even for short texts");
         }
+        layers.warning().ifPresent(notes::add);
         return notes;
     }
 
@@ -136,7 +138,7 @@ public final class GgufArchitecture {
             // llama.cpp recognizes a convolution layer by its lack of heads
             header.putIntegers(
                     name + ".attention.head_count_kv",
-                    layersOf(LayerType.CONV).stream()
+                    layers.layersOf(LayerType.CONV).stream()
                             .map(convolution -> convolution ? 0 : attention.kvHeads())
                             .toList());
             header.putUint32(name + ".shortconv.l_cache", spec.blocks().convTaps());
@@ -147,10 +149,7 @@ public final class GgufArchitecture {
         header.putUint32(name + ".attention.value_length", attention.headSize());
         header.putFloat(name + ".attention.layer_norm_rms_epsilon", spec.rmsNormEps());
         rope.writeMetadata(header);
-        if (mapping.has(Feature.WINDOWS) && spec.hasLayer(LayerType.SLIDING_ATTENTION)) {
-            header.putUint32(name + ".attention.sliding_window", attention.window());
-            header.putBooleans(name + ".attention.sliding_window_pattern", layersOf(LayerType.SLIDING_ATTENTION));
-        }
+        layers.writeMetadata(header);
         if (mapping.has(Feature.MULTIPLIERS)) {
             BlockSpec.Multipliers multipliers = spec.blocks().multipliers();
             header.putFloat(name + ".attention.scale", spec.attentionScale());
@@ -171,16 +170,5 @@ public final class GgufArchitecture {
         header.putUint32(name + ".ssm.group_count", rule.keyHeads());
         header.putUint32(name + ".ssm.time_step_rank", rule.valueHeads());
         header.putUint32(name + ".ssm.inner_size", Math.toIntExact(rule.valueWidth()));
-        List<Boolean> recurrent = layersOf(LayerType.LINEAR_ATTENTION);
-        header.putBooleans(name + ".attention.recurrent_layers", recurrent);
-        // for versions of llama.cpp that do not read the list
-        header.putUint32(name + ".full_attention_interval", recurrent.indexOf(false) + 1);
-    }
-
-    /** For each layer, whether it has this type. */
-    private List<Boolean> layersOf(LayerType type) {
-        return IntStream.range(0, spec.layers())
-                .mapToObj(layer -> spec.layerType(layer) == type)
-                .toList();
     }
 }

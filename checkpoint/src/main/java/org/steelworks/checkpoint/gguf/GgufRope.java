@@ -74,6 +74,11 @@ record GgufRope(ModelSpec spec, GgufMapping mapping) {
         if (rope.scaling() == Scaling.YARN) {
             header.putUint32(prefix + "scaling.original_context_length", rope.originalPositions());
             header.putFloat(prefix + "scaling.attn_factor", yarnAttentionFactor());
+            if (mapping.has(Feature.YARN_MSCALE) && (float) rope.attentionFactor() == 1) {
+                // equal values cancel the default factor
+                header.putFloat(prefix + "scaling.mscale", 1);
+                header.putFloat(prefix + "scaling.mscale_all_dim", 1);
+            }
         } else if (rope.scaling() == Scaling.LONGROPE) {
             // llama.cpp takes the long factors if its rounded context is longer than this
             header.putUint32(

@@ -123,7 +123,13 @@ class GgufFamiliesTest {
                     qwen3.5 | {} | qwen35.rope.dimension_sections | [2, 1, 1, 0]
                     qwen3.5 | {'head_dim': 256} | qwen35.rope.dimension_sections | [11, 11, 10, 0]
                     gemma3 | {'sliding_window_pattern': 2, 'num_hidden_layers': 3} \
-                    | gemma3.attention.sliding_window_pattern | [true, false, true]
+                    | gemma3.attention.sliding_window_pattern | 2
+                    olmo3 | {'num_hidden_layers': 4, 'layer_types': ['sliding_attention', 'sliding_attention', \
+                    'sliding_attention', 'sliding_attention']} | olmo2.attention.sliding_window_pattern | 5
+                    olmo3 | {'num_hidden_layers': 2, 'layer_types': ['full_attention', 'sliding_attention']} \
+                    | olmo2.attention.sliding_window_pattern | [false, true]
+                    ministral3 | {} | mistral3.rope.scaling.mscale | 1.0
+                    ministral3 | {} | mistral3.rope.scaling.mscale_all_dim | 1.0
                     gemma3 | {} | gemma3.context_length | 1024
                     phi3 | {} | phi3.context_length | 200
                     phi4-mini | {} | phi3.context_length | 256
@@ -150,6 +156,39 @@ class GgufFamiliesTest {
                 .singleElement()
                 .asString()
                 .contains("original_max_position_embeddings of 256");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    gemma3 | SSSSSFSS |
+                    gemma3 | SSS | .*b9222 aborts.*
+                    gemma3 | SSSFSSSSSF | .*b11549.*3, 9.*b9222 and Ollama 0.24 give .* one layer in 6, .*another model.*
+                    gemma3 | SSFSSFS | warning: Ollama 0.24 always gives .* one layer in 6.*
+                    olmo3 | SSSFS |
+                    olmo3 | FSSS | .*b11549.*b9222 and Ollama 0.24 give .* one layer in 4, .*another model.*
+                    qwen3.5 | LFLFL |
+                    qwen3.5 | LFLLLF | .*b11549.*b9222 and Ollama 0.24 cannot load it
+                    lfm2 | FCCFC |
+                    """)
+    void shouldNameTheProgramsThatMistakeTheLayers(String name, String layers, String warning) throws IOException {
+        Map<Character, String> types =
+                Map.of('S', "sliding_attention", 'F', "full_attention", 'L', "linear_attention", 'C', "conv");
+        ObjectNode change = JSON.createObjectNode().put("num_hidden_layers", layers.length());
+        layers.chars().mapToObj(letter -> types.get((char) letter)).forEach(change.putArray("layer_types")::add);
+
+        assertThat(String.join("\n", architecture(name, change.toString()).notes()))
+                .matches(warning == null ? "" : warning);
+    }
+
+    @Test
+    void shouldNameTheVersionThatHasLfm3() throws IOException {
+        assertThat(architecture("lfm3", "{}").notes())
+                .singleElement()
+                .asString()
+                .contains("b11549", "b9222", "cannot load");
     }
 
     @ParameterizedTest

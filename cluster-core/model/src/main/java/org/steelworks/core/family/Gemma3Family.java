@@ -94,6 +94,8 @@ final class Gemma3Family extends BlockFamily {
         int scalar = spec.layers() == 62
                 ? spec.hiddenSize() / spec.attention().heads()
                 : spec.attention().headSize();
-        return new GgufMapping("gemma3", Feature.CUSTOM_HEAD_DIM, Feature.WINDOWS).fixedQueryScalar(spec, scalar);
+        return new GgufMapping("gemma3", Feature.CUSTOM_HEAD_DIM, Feature.WINDOWS)
+                .fullAttentionEvery(6)
+                .fixedQueryScalar(spec, scalar);
     }
 }

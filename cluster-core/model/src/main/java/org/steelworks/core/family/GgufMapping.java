@@ -44,7 +44,11 @@ public final class GgufMapping {
         /** The frequencies are shared out among the three axes of an image's positions. */
         ROPE_SECTIONS,
         /** The family's added tokens remove the whitespace next to them, so that is no reason to refuse a tokenizer. */
-        STRIPPING_TOKENS
+        STRIPPING_TOKENS,
+        /** The llama.cpp against which exports are tested lacks the architecture. */
+        RECENT,
+        /** Ollama takes YaRN's attention factor from {@code mscale} and {@code mscale_all_dim}. */
+        YARN_MSCALE
     }
 
     private final String architecture;
@@ -52,6 +56,7 @@ public final class GgufMapping {
     private final Map<ModuleRole, String> names = new EnumMap<>(ModuleRole.class);
     private final List<String> unsupported = new ArrayList<>();
     private int noRopeInterval;
+    private int windowPeriod;
     private double queryFactor = 1;
 
     /** Takes the value of {@code general.architecture}. */
@@ -106,6 +111,12 @@ public final class GgufMapping {
         return this;
     }
 
+    /** Declares that, by default, only the last layer of each group of this size has no window. */
+    GgufMapping fullAttentionEvery(int layers) {
+        windowPeriod = layers;
+        return this;
+    }
+
     /** Declares that the architecture divides attention scores by the root of this number. The model needs QK-norm. */
     GgufMapping fixedQueryScalar(ModelSpec spec, int scalar) {
         queryFactor = spec.attentionScale() * StrictMath.sqrt(scalar);
@@ -128,6 +139,11 @@ public final class GgufMapping {
     /** Whether the architecture applies RoPE in an attention layer. */
     public boolean rotates(int layer) {
         return noRopeInterval == 0 || (layer + 1) % noRopeInterval != 0;
+    }
+
+    /** The default distance between the layers without a window, or 0 if the architecture has none. */
+    public int windowPeriod() {
+        return windowPeriod;
     }
 
     /** The factor for the gain of the query norm, which makes up for a fixed scale of the attention scores. */

@@ -76,7 +76,12 @@ final class Lfm3Family extends BlockFamily {
 
     @Override
     public GgufMapping gguf(ModelSpec spec) {
-        return new GgufMapping("lfm3", Feature.CUSTOM_HEAD_DIM, Feature.WINDOWS, Feature.REQUIRED_ROPE_DIVISORS)
+        return new GgufMapping(
+                        "lfm3",
+                        Feature.CUSTOM_HEAD_DIM,
+                        Feature.WINDOWS,
+                        Feature.REQUIRED_ROPE_DIVISORS,
+                        Feature.RECENT)
                 .needsLayers(spec, LayerType.CONV, LayerType.FULL_ATTENTION, LayerType.SLIDING_ATTENTION)
                 .refuseIf(!spec.blocks().has(ModuleRole.HEAD_GATE), "use_attention_gate set to false");
     }

@@ -45,6 +45,6 @@ final class Ministral3Family extends BlockFamily {
 
     @Override
     public GgufMapping gguf(ModelSpec spec) {
-        return GgufMapping.likeLlama("mistral3");
+        return GgufMapping.likeLlama("mistral3", GgufMapping.Feature.YARN_MSCALE);
     }
 }

@@ -50,6 +50,7 @@ class Olmo2Family extends BlockFamily {
                 && Objects.requireNonNull(spec.blocks().slidingRope()).theta()
                         != spec.rope().theta();
         return new GgufMapping("olmo2", Feature.SEPARATE_HEAD, Feature.WINDOWS)
+                .fullAttentionEvery(4)
                 .refuseIf(twoThetas, "another rope_theta in sliding_attention layers than in the others");
     }
 }
