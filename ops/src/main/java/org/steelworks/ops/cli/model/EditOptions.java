@@ -14,6 +14,9 @@ import picocli.CommandLine.TypeConversionException;
 
 /** The options with which {@code steel export} changes a model. */
 final class EditOptions {
+    static final List<String> NAMES =
+            List.of("--layers", "--average-with", "--average-last", "--add-tokens", "--add-special-tokens");
+
     @Option(
             names = "--layers",
             paramLabel = "LIST",

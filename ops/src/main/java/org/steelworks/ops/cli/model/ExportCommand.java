@@ -104,16 +104,22 @@ public final class ExportCommand implements Callable<Integer> {
                     CommandFailure.USAGE, "--format " + format + ": the formats are safetensors and gguf");
         }
         Optional<S3Url> url = S3Url.fromPath(out);
+        Object exported;
         if (url.isPresent()) {
             exportToS3(url.get(), gguf);
-            spec.commandLine().getOut().println(url.get());
+            exported = url.get();
         } else if (gguf) {
             GgufFiles files = exportGguf(out);
             printSummary(files, files.modelfile().toString());
-            spec.commandLine().getOut().println(files.file());
+            exported = files.file();
         } else {
-            spec.commandLine().getOut().println(exportFolder(out).folder());
+            exported = exportFolder(out).folder();
         }
+        ExportAdvice advice = new ExportAdvice(spec, checkpoint);
+        String local = url.map(S3Url::name).orElse(out.toString());
+        (gguf ? advice.forGguf(local) : List.of(advice.forFolder(local)))
+                .forEach(spec.commandLine().getErr()::println);
+        spec.commandLine().getOut().println(exported);
         return 0;
     }
 
