@@ -1,6 +1,7 @@
 package org.steelworks.ops.testkit;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
@@ -19,6 +20,7 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.gpu.tensor.FlatVectors;
+import org.steelworks.text.tokens.TokenizerDefinition;
 
 /**
  * A test model with three layers, random weights, a context length of 256 and a vocabulary of 512. PyTorch reference
@@ -39,6 +41,20 @@ public final class TinyModel {
 
     public static Path tokenizer() {
         return home().resolve("eval/src/test/resources/tiny-tokenizer");
+    }
+
+    /** Makes a copy of the tokenizer begin every plain prompt with the token 259. */
+    public static void addBos(Path folder) throws IOException {
+        TokenizerDefinition definition = TokenizerDefinition.read(folder);
+        try (OutputStream out = Files.newOutputStream(folder.resolve("tokenizer.json"))) {
+            definition.write(definition.frame(), out);
+        }
+        Files.writeString(
+                folder.resolve("tokenizer_config.json"),
+                """
+                {"tokenizer_class": "LlamaTokenizer", "add_bos_token": true, "bos_token": "<|endoftext|>",
+                 "eos_token": "<|im_end|>"}
+                """);
     }
 
     /** Writes model and tokenizer. */

@@ -6,14 +6,27 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.spec.Thinking;
+import org.steelworks.data.finetune.example.TemplateRule;
+import org.steelworks.data.finetune.example.ThinkingRule;
 import org.steelworks.ops.cli.Steel;
+import org.steelworks.ops.serve.ScriptedModel;
+import org.steelworks.ops.testkit.TinyModel;
+import org.steelworks.text.tokens.ChatTemplateText;
+import org.steelworks.text.tokens.Tokenizer;
 
 /** Exports models as GGUF, serves them with llama.cpp, and checks them. The short form is {@code CheckCommandTest}. */
 @Tag("long")
@@ -24,6 +37,37 @@ class LlamaCppSystemTest {
             "model_type": "gemma3_text", "num_hidden_layers": 12, "head_dim": 32, "query_pre_attn_scalar": 32,
             "sliding_window": 8, "tie_word_embeddings": true""";
 
+    private static final String QWEN35 =
+            """
+            "model_type": "qwen3_5_text", "num_hidden_layers": 8, "head_dim": 32, "linear_num_key_heads": 2,
+            "linear_num_value_heads": 4, "linear_key_head_dim": 16, "linear_value_head_dim": 16""";
+    private static final String OLMO3 = "\"model_type\": \"olmo3\", \"num_hidden_layers\": 8, \"sliding_window\": 8";
+    private static final String LFM2 =
+            """
+            "model_type": "lfm2", "num_hidden_layers": 4, "norm_eps": 1e-6, "block_multiple_of": 32,
+            "layer_types": ["conv", "full_attention", "conv", "full_attention"]""";
+
+    private static final String TEMPLATE_FILE = "chat_template.jinja";
+
+    /** Like Qwen3.5's, its prompt opens a reasoning block or holds an empty one. It does not think by default. */
+    private static final String OPENS_BLOCK =
+            "{% for m in messages %}<|im_start|>{{ m.role }}\n{% if m.role == 'assistant' and loop.last %}<think>\n"
+                    + "{{ m.reasoning_content or '' }}\n</think>\n\n{% endif %}{{ m.content }}<|im_end|>\n{% endfor %}"
+                    + "{% if add_generation_prompt %}<|im_start|>assistant\n"
+                    + "{{ '<think>\\n' if enable_thinking is defined and enable_thinking else '<think>\\n\\n</think>\\n\\n' }}{% endif %}";
+
+    /** It names the mode in a system message, and thinks by default. */
+    private static final String NAMES_MODE =
+            "{% if enable_thinking is not defined %}{% set enable_thinking = true %}{% endif %}"
+                    + "<|im_start|>system\nMode: {{ '/think' if enable_thinking else '/no_think' }}<|im_end|>\n"
+                    + PrintableModel.CHAT_ML;
+
+    /** Like SmolLM3's, it also closes the block if thinking is off. */
+    private static final String NAMES_MODE_AND_CLOSES =
+            NAMES_MODE + "{{ '<think>\\n\\n</think>\\n' if add_generation_prompt and not enable_thinking }}";
+
+    private static final List<String> ANSWER = List.of("At ", "six.");
+
     /** The pinned llama.cpp lacks LFM3, and Steel-LLM's variants have no GGUF form. */
     static Stream<String> families() {
         return Stream.of(
@@ -31,11 +75,10 @@ class LlamaCppSystemTest {
                         "'model_type': 'mistral', 'sliding_window': null",
                         "'model_type': 'qwen2'",
                         "'model_type': 'qwen3', 'head_dim': 32",
-                        "'model_type': 'qwen3_5_text', 'num_hidden_layers': 4, 'head_dim': 32, 'linear_num_key_heads': 2,"
-                                + " 'linear_num_value_heads': 4, 'linear_key_head_dim': 16, 'linear_value_head_dim': 16",
+                        QWEN35,
                         GEMMA3,
                         "'model_type': 'olmo2'",
-                        "'model_type': 'olmo3', 'num_hidden_layers': 4, 'sliding_window': 8",
+                        OLMO3,
                         "'model_type': 'phi3'",
                         "'model_type': 'phi3', 'partial_rotary_factor': 0.75, 'tie_word_embeddings': true",
                         "'model_type': 'ministral3', 'head_dim': 32, 'rope_parameters': {'rope_type': 'yarn', 'factor': 64.0,"
@@ -45,7 +88,7 @@ class LlamaCppSystemTest {
                         "'model_type': 'granitemoehybrid', 'layer_types': ['attention', 'attention'], 'num_local_experts': 0,"
                                 + " 'shared_intermediate_size': 96, 'position_embedding_type': 'rope', 'attention_multiplier': 0.1",
                         "'model_type': 'smollm3', 'num_hidden_layers': 4",
-                        "'model_type': 'lfm2', 'layer_types': ['conv', 'full_attention'], 'norm_eps': 1e-6, 'block_multiple_of': 32")
+                        LFM2)
                 .map(keys -> keys.replace('\'', '"'));
     }
 
@@ -72,7 +115,7 @@ class LlamaCppSystemTest {
 
         JsonNode report = check(model, export(model));
 
-        assertThat(report.path("causes")).as(report.toString()).isEmpty();
+        assertPassed(report);
         assertThat(report.path("requests"))
                 .allSatisfy(request -> assertThat(request.path("tokens").asInt())
                         .as(request.toString())
@@ -105,6 +148,133 @@ class LlamaCppSystemTest {
         Steel.ok("export", model, "--layers=0-2,5-11", "--out", pruned);
 
         assertCause(check(pruned, export(pruned)), "weights");
+    }
+
+    static Stream<Arguments> regularPrunings() {
+        return Stream.of(
+                Arguments.of(GEMMA3, "3-5,9-11"),
+                Arguments.of(GEMMA3, "0-8"),
+                Arguments.of(GEMMA3, "5,11"),
+                Arguments.of(OLMO3, "2-3,6-7"),
+                Arguments.of(QWEN35, "1-3,5-7"),
+                Arguments.of(LFM2, "1-3"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("regularPrunings")
+    void shouldPassAPruningThatHasAPeriod(String keys, String layers) throws IOException {
+        Path model = PrintableModel.write(folder.resolve("model"), keys, 1);
+        Path pruned = folder.resolve("pruned");
+        Steel.ok("export", model, "--layers", layers, "--out", pruned);
+
+        assertPassed(check(pruned, export(model, "--layers", layers)));
+    }
+
+    static Stream<Arguments> thinkingModes() {
+        List<String> closes = List.of("Hm.", "</think>", "At ", "six.");
+        List<String> opens = List.of("<think>", "Hm.", "</think>", "At ", "six.");
+        String alwaysOpens = PrintableModel.CHAT_ML.replace("assistant\n", "assistant\n<think>\n");
+        return Stream.of(
+                Arguments.of(OPENS_BLOCK, Thinking.AUTO, ANSWER),
+                Arguments.of(OPENS_BLOCK, Thinking.ON, closes),
+                Arguments.of(NAMES_MODE_AND_CLOSES, Thinking.OFF, ANSWER),
+                Arguments.of(NAMES_MODE_AND_CLOSES, Thinking.AUTO, opens),
+                Arguments.of(NAMES_MODE, Thinking.AUTO, ANSWER),
+                Arguments.of(alwaysOpens, Thinking.AUTO, closes),
+                Arguments.of(alwaysOpens, Thinking.OFF, ANSWER),
+                Arguments.of(alwaysOpens, Thinking.ON, closes));
+    }
+
+    @ParameterizedTest
+    @MethodSource("thinkingModes")
+    void shouldKeepTheThinkingModeAndAnswerInTheContent(String template, Thinking mode, List<String> tokens)
+            throws IOException {
+        String trained = ThinkingRule.apply(new ChatTemplateText("test", template, Map.of()), mode, "--thinking")
+                .text();
+        Path model = ScriptedModel.write(folder.resolve("model"), trained, Set.of(), tokens);
+
+        assertAnswers(check(model, export(model)));
+    }
+
+    @Test
+    void shouldThinkOnlyIfAskedOrWithTheFoldersTemplate() throws IOException {
+        Path model = PrintableModel.write(folder.resolve("model"), PrintableModel.LLAMA, 1);
+        Path template = Files.writeString(model.resolve(TEMPLATE_FILE), OPENS_BLOCK);
+        Path file = export(model);
+
+        assertPassed(check(model, file));
+        assertCause(check(model, file, "--chat-template-file", template.toString()), "thinking");
+        try (LlamaServer server = LlamaServer.start(file, "--chat-template-kwargs", "{\"force_thinking\": true}")) {
+            assertPassed(CheckCommandTest.check(model, server.url(), "--thinking=on"));
+        }
+    }
+
+    /** The file's only end token is not one that llama.cpp recognizes by its text. */
+    @Test
+    void shouldStopAtTheModelsEndTokenAndNameAWrongOne() throws IOException {
+        Path model = ScriptedModel.write(
+                folder.resolve("model"),
+                PrintableModel.CHAT_ML.replace("<|im_end|>", "<done>"),
+                Set.of("<done>"),
+                List.of("At ", "six.", "<done>", "More ", "text."));
+        Path file = export(model);
+
+        assertAnswers(check(model, file));
+        assertCause(check(model, file, "--override-kv", "tokenizer.ggml.eot_token_id=int:261"), "stop");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"plain", "qwen"})
+    void shouldReturnACallInTheFormatsOfFineTuning(String name) throws IOException {
+        Path model = ScriptedModel.write(
+                folder.resolve("model"),
+                PrintableModel.CHAT_ML,
+                Set.of(),
+                List.of(
+                        name.equals("plain") ? " <tool_call>" : "<tool_call>",
+                        "\n{\"name\": \"get_weather\", \"arguments\": {\"city\": \"Oslo\"}}\n",
+                        "</tool_call>"));
+        try (Tokenizer tokenizer = Tokenizer.open(model)) {
+            Files.writeString(
+                    model.resolve(TEMPLATE_FILE),
+                    TemplateRule.forTraining(name, "Be kind.", Optional.of(TemplateRule.plain(tokenizer)))
+                            .orElseThrow()
+                            .text());
+        }
+
+        JsonNode report = check(model, export(model));
+
+        assertPassed(report);
+        assertThat(report.path("notes").findValuesAsText("cause"))
+                .as(report.toString())
+                .doesNotContain("tools", "refusal");
+        assertThat(report.path("requests"))
+                .filteredOn(request -> request.path("name").asText().equals("tool call"))
+                .singleElement()
+                .satisfies(request ->
+                        assertThat(request.at("/server/tool_calls").toString()).contains("get_weather", "Oslo"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "{{ bos_token }}"})
+    void shouldBeginAChatWithBosOnlyIfTheTemplateDoes(String start) throws IOException {
+        Path model = PrintableModel.write(folder.resolve("model"), PrintableModel.LLAMA, 1);
+        TinyModel.addBos(model);
+        Files.writeString(model.resolve(TEMPLATE_FILE), start + PrintableModel.CHAT_ML);
+
+        assertPassed(check(model, export(model)));
+    }
+
+    private static void assertPassed(JsonNode report) {
+        assertThat(report.path("causes")).as(report.toString()).isEmpty();
+    }
+
+    /** A scripted model gives its answer to any prompt, so the prompts are compared too. */
+    private static void assertAnswers(JsonNode report) {
+        assertPassed(report);
+        JsonNode chat = report.at("/requests/0");
+        assertThat(chat.path("prompt").asText()).as(chat.toString()).isEqualTo("same");
+        assertThat(chat.at("/server/content").asText()).as(chat.toString()).isEqualTo("At six.");
     }
 
     private static void assertCause(JsonNode report, String cause) {

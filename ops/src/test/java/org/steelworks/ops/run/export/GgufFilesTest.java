@@ -3,7 +3,9 @@ package org.steelworks.ops.run.export;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.BooleanNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -11,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -27,10 +30,15 @@ import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.text.bpe.WordSplit;
+import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.ChatRequest;
+import org.steelworks.text.chat.ModelTemplate;
 
 class GgufFilesTest {
 
     private static final String BYTE_LEVEL = "{'type': 'ByteLevel', 'add_prefix_space': false}";
+
+    private static final String PLAIN_TURNS = "{% for m in messages %}{{ m.content }}<|im_end|>{% endfor %}";
 
     private final List<String> notes = new ArrayList<>();
 
@@ -125,6 +133,68 @@ class GgufFilesTest {
                 GgufTokenizer.read(ModelImport.readSpec(model), ModelConventions.ofFiles(model, null));
 
         assertThat(tokenizer.vocabulary().chatTemplate()).isEqualTo("{%- set bos_token = '' %}\n" + template);
+    }
+
+    /** llama-server passes {@code enable_thinking} as true if it finds the reasoning tags, and otherwise as false. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            textBlock =
+                    """
+                    {{ '<think>' if enable_thinking else '<think></think>' }} | true | <think></think> | <think>
+                    {{ 'quick' if enable_thinking is false else 'slow' }} | false | slow | slow
+                    {{ 'free' if enable_thinking is not defined else enable_thinking }} | true | free | True
+                    """)
+    void shouldKeepTheDefaultThinkingMode(String template, boolean passed, String usual, String forced)
+            throws IOException {
+        GgufTokenizer tokenizer = withTemplate(template);
+
+        ModelTemplate stored = ModelTemplate.of(tokenizer.vocabulary().chatTemplate(), Map.of());
+        assertThat(prompt(stored, Map.of("enable_thinking", BooleanNode.valueOf(passed))))
+                .isEqualTo(usual);
+        assertThat(prompt(stored, Map.of("force_thinking", BooleanNode.TRUE))).isEqualTo(forced);
+        assertThat(tokenizer.notes()).anyMatch(note -> note.contains("force_thinking"));
+    }
+
+    @Test
+    void shouldLeaveTheSwitchOfATemplateThatThinksByDefault() throws IOException {
+        String template = "{{ messages[0].reasoning_content }}{{ '<think></think>' if enable_thinking is false }}";
+
+        assertThat(withTemplate(template).vocabulary().chatTemplate()).isEqualTo(template);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', false", "{{ bos_token }}, true"})
+    void shouldAddBosOnlyIfTheTemplateWritesIt(String start, boolean added) throws IOException {
+        TinyModel.addBos(TinyModel.write(folder));
+
+        GgufTokenizer tokenizer = withTemplate(start + PLAIN_TURNS);
+
+        assertThat(tokenizer.vocabulary().addBos()).isEqualTo(added);
+        assertThat(tokenizer.notes().toString().contains("begin a plain prompt with <|endoftext|>"))
+                .isEqualTo(!added);
+    }
+
+    @Test
+    void shouldDefineTheTokensThatLlamaCppDoesNotPass() throws IOException {
+        String template = "{{ pad_token }}{{ messages[0].content }}{{ eos_token }}";
+
+        assertThat(withTemplate(template).vocabulary().chatTemplate())
+                .isEqualTo("{%- set pad_token = '<|endoftext|>' %}\n" + template);
+    }
+
+    private GgufTokenizer withTemplate(String template) throws IOException {
+        if (!Files.exists(folder.resolve("config.json"))) {
+            TinyModel.write(folder);
+        }
+        Files.writeString(folder.resolve("chat_template.jinja"), template);
+        return GgufTokenizer.read(ModelImport.readSpec(folder), ModelConventions.ofFiles(folder, null));
+    }
+
+    private static String prompt(ModelTemplate template, Map<String, JsonNode> options) {
+        ChatRequest request = new ChatRequest(List.of(new ChatMessage("user", "Hello")), null, options);
+        return template.render(request, true, ModelTemplate.FIXED_DATE).toString();
     }
 
     @Test

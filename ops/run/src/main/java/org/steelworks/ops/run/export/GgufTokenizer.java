@@ -24,8 +24,6 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.finetune.example.TemplateRule;
 import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.text.bpe.Vocabulary;
-import org.steelworks.text.chat.ModelTemplate;
-import org.steelworks.text.chat.template.value.UnknownConstruct;
 import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.Tokenizer;
 import org.steelworks.text.tokens.TokenizerDefinition;
@@ -76,8 +74,8 @@ record GgufTokenizer(
             if (promptPrefixIds.length > 1) {
                 throw PreTokenizerRule.unsupportedError(folder, "it puts more than one token before a prompt");
             }
-            Optional<ChatTemplateText> chat = chatTemplate(tokenizer, conventions);
-            Optional<ModelTemplate> parsedTemplate = chat.flatMap(GgufTokenizer::parseTemplate);
+            Optional<LlamaCppPromptRule> chat =
+                    chatTemplate(tokenizer, conventions).map(LlamaCppPromptRule::of);
             List<Integer> eosTokenIds = conventions.chatStops(tokenizer).stream()
                     .filter(id -> id < spec.vocabSize())
                     .toList();
@@ -86,12 +84,25 @@ record GgufTokenizer(
                     .filter(id -> promptPrefixIds.length == 1 || chat.isPresent())
                     .findFirst()
                     .orElse(fallbackBosId(spec, eosTokenIds));
-            String addedBos = promptPrefixIds.length == 1 ? tokens.get(bos).text() : "";
-            String jinja = chat.map(GgufTokenizer::forLlamaCpp).orElse(null);
-            Optional<String> ollama = parsedTemplate.flatMap(modelTemplate -> OllamaTemplate.of(
-                    modelTemplate, jinja, addedBos, LocalDateTime.now(ZoneId.systemDefault()), notes::add));
+            String bosText = text(tokens, bos);
+            boolean addBos = promptPrefixIds.length == 1;
+            if (addBos
+                    && conventions.template().isPresent()
+                    && chat.orElseThrow().omits(bosText)) {
+                addBos = false;
+                notes.add(
+                        "the file adds no BOS token, because the chat template writes none: begin a plain prompt with "
+                                + bosText);
+            }
+            String addedBos = addBos ? bosText : "";
+            String eosText = text(tokens, eosTokenIds.isEmpty() ? -1 : eosTokenIds.get(0));
+            String jinja =
+                    chat.map(rule -> rule.jinja(bosText, eosText, notes::add)).orElse(null);
+            Optional<String> ollama = chat.flatMap(LlamaCppPromptRule::parsed)
+                    .flatMap(modelTemplate -> OllamaTemplate.of(
+                            modelTemplate, jinja, addedBos, LocalDateTime.now(ZoneId.systemDefault()), notes::add));
             return new GgufTokenizer(
-                    new GgufVocabulary(segmentation, tokens, bos, promptPrefixIds.length == 1, eosTokenIds, jinja),
+                    new GgufVocabulary(segmentation, tokens, bos, addBos, eosTokenIds, jinja),
                     ollama,
                     stops(tokens, eosTokenIds, tokenizer),
                     stripping,
@@ -139,23 +150,9 @@ record GgufTokenizer(
                 .filter(qwen -> TemplateRule.hasChatMl(tokenizer)));
     }
 
-    /** llama.cpp gives every template a {@code bos_token}, even if the tokenizer defines none. */
-    private static String forLlamaCpp(ChatTemplateText template) {
-        boolean bosUndefined =
-                template.text().contains("bos_token") && !template.tokens().containsKey("bos_token");
-        return (bosUndefined ? "{%- set bos_token = '' %}\n" : "") + template.text();
-    }
-
-    /**
-     * Parses the template, or returns empty if it uses unsupported Jinja. The GGUF file still includes the template,
-     * because llama.cpp has its own interpreter.
-     */
-    private static Optional<ModelTemplate> parseTemplate(ChatTemplateText template) {
-        try {
-            return Optional.of(ModelTemplate.of(template.text(), template.tokens()));
-        } catch (UnknownConstruct e) {
-            return Optional.empty();
-        }
+    /** Empty for the id -1. */
+    private static String text(List<Token> tokens, int id) {
+        return id < 0 ? "" : tokens.get(id).text();
     }
 
     /** llama.cpp prints an added token that is no control token, even if the answer ends with it. */
