@@ -121,7 +121,8 @@ public final class LayerSelection {
         }
     }
 
-    private List<Integer> layersOf(ModelSpec model) {
+    /** The numbers of the model's layers that remain, in order. */
+    public List<Integer> layersOf(ModelSpec model) {
         int last = ranges.get(ranges.size() - 1).last();
         if (last >= model.layers()) {
             throw new IllegalArgumentException("--layers " + this + ": the model has " + model.layers()

@@ -2,8 +2,11 @@ package org.steelworks.checkpoint.huggingface;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.Collection;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.spec.ModelSpec;
 
@@ -19,6 +22,10 @@ public record AutoTokenizerRule(JsonNode config, JsonNode pipeline) {
     static final String PLAIN_CLASS = "PreTrainedTokenizerFast";
 
     private static final String CLASS_KEY = "tokenizer_class";
+    private static final String AUTO_MAP = "auto_map";
+    private static final String INPUT_NAMES = "model_input_names";
+    private static final String PADDING_SIDE = "padding_side";
+    private static final String END_OF_TEXT = "<|endoftext|>";
     private static final String ADD_BOS = "add_bos_token";
     private static final String QWEN_PATTERN = "(?i:'s|'t|'re|'ve|'m|'ll|'d)|[^\\r\\n\\p{L}\\p{N}]?\\p{L}+|\\p{N}"
             + "| ?[^\\s\\p{L}\\p{N}]+[\\r\\n]*|\\s*[\\r\\n]+|\\s+(?!\\S)|\\s+";
@@ -29,18 +36,83 @@ public record AutoTokenizerRule(JsonNode config, JsonNode pipeline) {
     private static final Set<String> OBEYING_TYPES =
             Set.of("granite", "granitemoehybrid", "ministral3", "mistral3", "olmo2", "olmo3", "phi3");
 
-    /** Adds the keys without which transformers would choose a class by the model type, or add a BOS token. */
-    void complete(ObjectNode exported) {
-        if (pipeline.isMissingNode()) {
-            return;
-        }
-        // Qwen3.5's files name the class of Qwen2, which transformers replaces only for the multimodal model type.
-        if (!config.hasNonNull(CLASS_KEY)
-                || (config.path(CLASS_KEY).asText().startsWith("Qwen2") && isQwenPipeline(QWEN35_PATTERN))) {
+    /** The special tokens that a class has unless its files name others, by the start of its name. */
+    private static final Map<String, Map<String, String>> DEFAULT_TOKENS = Map.of(
+            "GPT2Tokenizer",
+            Map.of("unk_token", END_OF_TEXT, "bos_token", END_OF_TEXT, "eos_token", END_OF_TEXT),
+            "Qwen",
+            Map.of("unk_token", END_OF_TEXT, "eos_token", END_OF_TEXT, "pad_token", END_OF_TEXT),
+            "LlamaTokenizer",
+            Map.of("unk_token", "<unk>", "bos_token", "<s>", "eos_token", "</s>"),
+            "GemmaTokenizer",
+            Map.of(
+                    "unk_token",
+                    "<unk>",
+                    "bos_token",
+                    "<bos>",
+                    "eos_token",
+                    "<eos>",
+                    "pad_token",
+                    "<pad>",
+                    "mask_token",
+                    "<mask>"));
+
+    /**
+     * Edits an export's {@code tokenizer_config.json}, so that transformers obeys {@code tokenizer.json} where it can.
+     *
+     * @param specialTokens the content of {@code special_tokens_map.json}; missing without that file
+     * @param type the export's model type, or empty if it has none
+     */
+    void complete(ObjectNode exported, JsonNode specialTokens, String type) {
+        // An export has none of the source's code.
+        exported.remove(AUTO_MAP);
+        if (getsPlainClass(type)) {
             exported.put(CLASS_KEY, PLAIN_CLASS);
-        } else if (isLlamaClass() && !config.has(ADD_BOS) && !prependsToken()) {
+            keepClassDefaults(exported, specialTokens);
+        } else if (!pipeline.isMissingNode() && isLlamaClass(className()) && !config.has(ADD_BOS) && !prependsToken()) {
             exported.put(ADD_BOS, false);
         }
+    }
+
+    private boolean getsPlainClass(String type) {
+        // The plain class ignores add_bos_token, also in Steelworks, so prompts would begin differently.
+        if (pipeline.isMissingNode() || contradictsBos(className())) {
+            return false;
+        }
+        // Qwen3.5's files name the class of Qwen2, which transformers replaces only for the multimodal model type.
+        return !config.hasNonNull(CLASS_KEY)
+                || config.has(AUTO_MAP)
+                || (className().startsWith("Qwen2") && isQwenPipeline(QWEN35_PATTERN))
+                || (caveat(type, className()).isPresent()
+                        && caveat(type, PLAIN_CLASS).isEmpty());
+    }
+
+    /** Writes the settings that the replaced class implied. */
+    private void keepClassDefaults(ObjectNode exported, JsonNode specialTokens) {
+        String name = className().replaceFirst("^Code", "");
+        Map<String, String> tokens = new TreeMap<>();
+        DEFAULT_TOKENS.forEach((start, defaults) -> tokens.putAll(name.startsWith(start) ? defaults : Map.of()));
+        tokens.forEach((key, text) -> {
+            if (!exported.has(key) && !specialTokens.has(key) && isSpecialToken(text)) {
+                exported.put(key, text);
+            }
+        });
+        if (!tokens.isEmpty() && !exported.has(INPUT_NAMES)) {
+            // The plain class of version 4 also returns token_type_ids, which generate() refuses.
+            exported.putArray(INPUT_NAMES).add("input_ids").add("attention_mask");
+        }
+        if ((isLlamaClass(name) || name.startsWith("GemmaTokenizer")) && !exported.has(PADDING_SIDE)) {
+            exported.put(PADDING_SIDE, "left");
+        }
+    }
+
+    private boolean isSpecialToken(String text) {
+        for (JsonNode token : pipeline.path("added_tokens")) {
+            if (token.path("content").asText().equals(text)) {
+                return token.path("special").asBoolean();
+            }
+        }
+        return false;
     }
 
     /** Says how {@code AutoTokenizer} gives other ids than training used, if it does, and how to get the right ones. */
@@ -54,8 +126,20 @@ public record AutoTokenizerRule(JsonNode config, JsonNode pipeline) {
         return caveat(wrapped ? type.replaceFirst("_text$", "") : type);
     }
 
+    /** Says when {@code AutoTokenizer} ignores the trained template of an export that has these files. */
+    public static Optional<String> templateCaveat(ModelSpec model, Collection<String> files) {
+        return files.contains("tekken.json") && Set.of("mistral", "ministral3").contains(model.family())
+                ? Optional.of("where mistral-common is installed, AutoTokenizer of transformers 5 reads tekken.json and"
+                        + " ignores the chat template of training; load the tokenizer with mistral_format=False")
+                : Optional.empty();
+    }
+
     Optional<String> caveat(String type) {
-        String name = config.path(CLASS_KEY).asText();
+        return caveat(type, getsPlainClass(type) ? PLAIN_CLASS : className());
+    }
+
+    /** @param name the class that the export names */
+    private Optional<String> caveat(String type, String name) {
         String remedy = "; load the tokenizer with " + PLAIN_CLASS + ".from_pretrained to get the ids of training";
         if (pipeline.isMissingNode()) {
             return type.equals(ModelSpec.QWEN2) && !name.startsWith("Qwen2")
@@ -69,13 +153,13 @@ public record AutoTokenizerRule(JsonNode config, JsonNode pipeline) {
             return Optional.of("AutoTokenizer of transformers 5 normalizes and splits this model's text as "
                     + imitated.get() + " does, unlike its tokenizer.json" + remedy);
         }
-        if (isLlamaClass() && config.path(ADD_BOS).asBoolean(prependsToken()) != prependsToken()) {
+        if (contradictsBos(name)) {
             return Optional.of(
                     "transformers 5 ignores add_bos_token in tokenizer_config.json, which tokenizer.json contradicts"
                             + remedy + ", encode with add_special_tokens=False, and put "
                             + (prependsToken() ? "no" : "the") + " BOS token first");
         }
-        if (isLlamaClass()
+        if (isLlamaClass(name)
                 && !OBEYING_TYPES.contains(type)
                 && pipeline.path("normalizer").findValuesAsText("type").contains("Prepend")) {
             return Optional.of(
@@ -111,8 +195,16 @@ public record AutoTokenizerRule(JsonNode config, JsonNode pipeline) {
         return pipeline.isMissingNode() ? "GPT2TokenizerFast" : PLAIN_CLASS;
     }
 
-    private boolean isLlamaClass() {
-        return config.path(CLASS_KEY).asText().matches("(Code)?LlamaTokenizer(Fast)?");
+    private String className() {
+        return config.path(CLASS_KEY).asText();
+    }
+
+    private static boolean isLlamaClass(String name) {
+        return name.matches("(Code)?LlamaTokenizer(Fast)?");
+    }
+
+    private boolean contradictsBos(String name) {
+        return isLlamaClass(name) && config.path(ADD_BOS).asBoolean(prependsToken()) != prependsToken();
     }
 
     private boolean prependsToken() {

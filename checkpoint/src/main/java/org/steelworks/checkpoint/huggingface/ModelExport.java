@@ -1,5 +1,8 @@
 package org.steelworks.checkpoint.huggingface;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -90,7 +93,7 @@ public final class ModelExport {
         this(settings, usage, Optional.empty());
     }
 
-    /** @param wrapper the multimodal model in which the text model is exported */
+    /** @param wrapper the folder that the model came from, whose keys, names and files the export keeps */
     public ModelExport(Settings settings, InferenceDefaults usage, Optional<ModelWrapper> wrapper) {
         this.wrapper = wrapper;
         this.settings = settings;
@@ -146,7 +149,7 @@ public final class ModelExport {
                 "generation_config.json",
                 json(usage.generationConfigOrDefault(HuggingFaceConfig.generationConfig(spec, settings.doSample()))));
         if (settings.tokenizer() != null) {
-            smallFiles.putAll(TokenizerFiles.read(settings.tokenizer(), spec, usage.chat()));
+            smallFiles.putAll(TokenizerFiles.forAdapter(settings.tokenizer(), source(), spec, usage.chat()));
         }
         String baseName = HubName.ofSnapshot(base).map(HubName::toString).orElse(base.toString());
         smallFiles.put(
@@ -157,7 +160,8 @@ public final class ModelExport {
         smallFiles.putAll(settings.card().licenceFor(spec).files());
         List<ExportFile> files = new ArrayList<>(List.of(PeftWeights.write(
                 table,
-                wrapped ? TensorNames.IN_WRAPPER : TensorNames.PLAIN,
+                // vLLM knows only the published names of modules, and peft renames them when it loads the tensors.
+                (wrapped ? TensorNames.IN_WRAPPER : TensorNames.PLAIN).published(spec),
                 model.adapter(),
                 ElementType.of(settings.dtype()))));
         smallFiles.forEach((name, bytes) -> files.add(ExportFile.of(name, bytes)));
@@ -228,7 +232,7 @@ public final class ModelExport {
                     Resources.bytes(ModelExport.class, "/export/" + HuggingFaceConfig.MODELLING_FILE));
         }
         if (settings.tokenizer() != null) {
-            smallFiles.putAll(TokenizerFiles.read(settings.tokenizer(), spec, usage.chat()));
+            smallFiles.putAll(TokenizerFiles.forModel(settings.tokenizer(), source(), spec, usage.chat()));
         }
         String card = settings.card()
                 .text(
@@ -239,7 +243,8 @@ public final class ModelExport {
         smallFiles.put("README.md", card.getBytes(StandardCharsets.UTF_8));
         smallFiles.putAll(settings.card().licenceFor(spec).files());
 
-        TensorNames names = wrapper.map(ModelWrapper::names).orElse(TensorNames.PLAIN);
+        TensorNames names =
+                wrapper.map(ModelWrapper::names).orElse(TensorNames.PLAIN).published(spec);
         Map<String, Parameter> parameters = new LinkedHashMap<>();
         ParameterTable.of(spec).parameters().forEach(each -> parameters.put(names.stored(each.name()), each));
         ShardPlan plan = plan(parameters);
@@ -272,6 +277,10 @@ public final class ModelExport {
             }
         }
         return files.stream().map(ExportFile::name).toList();
+    }
+
+    private Optional<Path> source() {
+        return wrapper.map(ModelWrapper::folder);
     }
 
     private Map<String, ModelWrapper.StoredTensor> copied() {
@@ -394,7 +403,11 @@ public final class ModelExport {
         return index;
     }
 
-    private static byte[] json(ObjectNode value) {
-        return (value.toPrettyString() + "\n").getBytes(StandardCharsets.UTF_8);
+    /** Writes NaN and Infinity without quotes, as Python does in a source's configuration. */
+    private static byte[] json(ObjectNode value) throws IOException {
+        String text = JSON.writerWithDefaultPrettyPrinter()
+                .without(JsonWriteFeature.WRITE_NAN_AS_STRINGS)
+                .writeValueAsString(value);
+        return (text + "\n").getBytes(StandardCharsets.UTF_8);
     }
 }

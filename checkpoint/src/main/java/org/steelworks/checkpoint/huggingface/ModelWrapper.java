@@ -14,22 +14,23 @@ import java.util.TreeMap;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.SafetensorsHeader;
 import org.steelworks.core.digest.CanonicalJson;
+import org.steelworks.core.family.ConfigEditRule;
+import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.family.WrapperFamily;
+import org.steelworks.core.hub.NativeVocabularies;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
 
 /**
- * What a multimodal folder has around its text model: its configuration, its other tensors and its preprocessor's files.
- * The folder of a text model may have such tensors too. An export copies them unchanged. It holds no open file.
+ * What an export keeps of the Hugging Face folder that its model came from: the configuration, the tensor names, the
+ * tensors beside the text model, the preprocessor's files and the {@link NativeVocabularies}. Immutable. It holds no
+ * open file.
  */
 public final class ModelWrapper {
     /** The files in which transformers stores how images and videos are prepared. */
     public static final List<String> PROCESSOR_FILES =
             List.of("preprocessor_config.json", "processor_config.json", "video_preprocessor_config.json");
-
-    /** The start of the keys that describe the layers which predict further tokens. */
-    private static final String MTP = "mtp_";
 
     /** A tensor whose bytes start at {@code position} of a file. */
     record StoredTensor(SafetensorsHeader.TensorSpec spec, Path file, long position) {
@@ -49,19 +50,59 @@ public final class ModelWrapper {
     private final TensorNames names;
     private final Map<String, StoredTensor> tensors;
 
-    private ModelWrapper(ModelImport model, ObjectNode config) {
-        this.folder = model.folder();
+    /** Empty if no layer was removed. */
+    private final List<Integer> keptLayers;
+
+    private ModelWrapper(
+            Path folder,
+            ObjectNode config,
+            TensorNames names,
+            Map<String, StoredTensor> tensors,
+            List<Integer> keptLayers) {
+        this.folder = folder;
         this.config = config;
-        this.names = isMultimodal() ? model.names() : TensorNames.PLAIN;
-        this.tensors = model.otherTensors();
+        this.names = names;
+        this.tensors = tensors;
+        this.keptLayers = List.copyOf(keptLayers);
     }
 
-    /** Returns the wrapper of a model, or empty if its folder has only a text model. */
+    /** Reads the folder of an opened model. Returns empty if it has no configuration that Steelworks can read. */
     public static Optional<ModelWrapper> of(ModelImport model) throws IOException {
-        ObjectNode config = readConfig(model.folder());
-        return WrapperFamily.of(config).isPresent() || !model.otherTensors().isEmpty()
-                ? Optional.of(new ModelWrapper(model, config))
-                : Optional.empty();
+        boolean keepsNames = ModelFamilies.of(model.spec()).keepsWrappedNames();
+        return supportedConfig(model.folder())
+                .map(config -> new ModelWrapper(
+                        model.folder(),
+                        config,
+                        keepsNames || WrapperFamily.of(config).isPresent() ? model.names() : TensorNames.PLAIN,
+                        model.otherTensors(),
+                        List.of()));
+    }
+
+    /** Like {@link #of}, for a folder that has only a text model. It needs no weights. */
+    public static Optional<ModelWrapper> ofTextModel(Path folder) throws IOException {
+        return supportedConfig(folder)
+                .filter(config -> WrapperFamily.of(config).isEmpty())
+                .map(config -> new ModelWrapper(folder, config, TensorNames.PLAIN, Map.of(), List.of()));
+    }
+
+    private static Optional<ObjectNode> supportedConfig(Path folder) throws IOException {
+        try {
+            ObjectNode config = readConfig(folder);
+            ModelFamilies.read(config);
+            return Optional.of(config);
+        } catch (IllegalArgumentException unsupported) {
+            // A recipe's model.config can replace the configuration of its starting weights.
+            return Optional.empty();
+        }
+    }
+
+    /** Returns this source for an export that has only these of its layers. */
+    public ModelWrapper withLayers(List<Integer> kept) {
+        return new ModelWrapper(folder, config, names, tensors, kept);
+    }
+
+    public Path folder() {
+        return folder;
     }
 
     /** Whether a folder's {@code config.json} is that of a wrapper. */
@@ -71,8 +112,7 @@ public final class ModelWrapper {
 
     /** Whether a folder's {@code config.json} announces tensors beside the text model. */
     public static boolean isAnnouncedIn(Path folder) throws IOException {
-        return isIn(folder)
-                || readConfig(folder).path(MTP + "num_hidden_layers").asInt() > 0;
+        return isIn(folder) || readConfig(folder).path("mtp_num_hidden_layers").asInt() > 0;
     }
 
     /** Returns an empty object if the folder has no configuration. */
@@ -101,15 +141,10 @@ public final class ModelWrapper {
 
     /** The {@code config.json} of an export with this text model. */
     ObjectNode config(ModelSpec spec, DType dtype) {
-        if (!isMultimodal()) {
-            ObjectNode text = HuggingFaceConfig.config(spec, dtype);
-            config.properties().stream()
-                    .filter(field -> field.getKey().startsWith(MTP))
-                    .forEach(field -> text.set(field.getKey(), field.getValue()));
-            return text;
+        ObjectNode exported = ConfigEditRule.apply(config, spec, keptLayers);
+        if (isMultimodal()) {
+            HuggingFaceConfig.putDtype(exported.withObjectProperty(WrapperFamily.TEXT), dtype);
         }
-        ObjectNode exported = WrapperFamily.withTextModel(config, spec);
-        HuggingFaceConfig.putDtype(exported.withObjectProperty(WrapperFamily.TEXT), dtype);
         return HuggingFaceConfig.putDtype(exported, dtype);
     }
 

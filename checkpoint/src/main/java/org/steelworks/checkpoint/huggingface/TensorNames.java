@@ -26,6 +26,11 @@ record TensorNames(String prefix, Map<String, String> modules) {
     /** The names of the modules in a loaded wrapper, which PEFT uses. */
     static final TensorNames IN_WRAPPER = new TensorNames(MODEL + LANGUAGE_MODEL, Map.of());
 
+    /** Returns this layout with the names that the family's published files have for its modules. */
+    TensorNames published(ModelSpec spec) {
+        return new TensorNames(prefix, ModelFamilies.of(spec).storedModuleNames());
+    }
+
     /** Finds the layout of files with these tensors. */
     static TensorNames of(ModelSpec spec, Set<String> stored) {
         String prefix = stored.stream()

@@ -11,12 +11,18 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.core.digest.CanonicalJson;
+import org.steelworks.core.family.ModelFamilies;
+import org.steelworks.core.hub.NativeVocabularies;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
@@ -28,6 +34,10 @@ public final class TokenizerFiles {
     private static final String CONFIG = "tokenizer_config.json";
     private static final String SPECIAL_TOKENS_FILE = "special_tokens_map.json";
     private static final String TEMPLATE = "chat_template.jinja";
+
+    /** The older place of a multimodal model's template. It would take precedence over a trained template. */
+    private static final String PROCESSOR_TEMPLATE = "chat_template.json";
+
     private static final String ADDED_TOKENS = "added_tokens";
     private static final String EOS_KEY = "eos_token";
     private static final String TEMPLATE_KEY = "chat_template";
@@ -78,9 +88,77 @@ public final class TokenizerFiles {
     /**
      * Returns the files to export for the tokenizer in {@code folder}, by name.
      *
+     * @param source the folder that the model came from. If it has the same tokenizer, it supplies the
+     *     {@link NativeVocabularies} that {@code folder} lacks
      * @param chat overrides the tokenizer's chat template, or null
      */
-    static Map<String, byte[]> read(Path folder, ModelSpec model, InferenceDefaults.Chat chat) throws IOException {
+    static Map<String, byte[]> forModel(
+            Path folder, Optional<Path> source, ModelSpec model, InferenceDefaults.Chat chat) throws IOException {
+        return read(folder, source, model, ModelFamilies.of(model).modelType(), chat);
+    }
+
+    /** Like {@link #forModel}. An adapter has no {@code config.json}, so no model type chooses its tokenizer's class. */
+    static Map<String, byte[]> forAdapter(
+            Path folder, Optional<Path> source, ModelSpec model, InferenceDefaults.Chat chat) throws IOException {
+        return read(folder, source, model, "", chat);
+    }
+
+    /**
+     * Describes the {@link NativeVocabularies} that an export leaves out.
+     *
+     * @param folder the model's tokenizer, before any tokens were added
+     * @param exported the names of the export's files
+     */
+    public static Optional<String> leftOut(
+            Path folder, Optional<Path> source, Collection<String> exported, boolean addsTokens) throws IOException {
+        Set<String> names = new TreeSet<>(NativeVocabularies.in(folder));
+        if (source.isPresent()) {
+            names.addAll(NativeVocabularies.in(source.get()));
+        }
+        exported.forEach(names::remove);
+        String reason = addsTokens
+                ? "the added tokens would be missing there"
+                : "the exported tokenizer's files differ from those of the starting model";
+        return names.isEmpty()
+                ? Optional.empty()
+                : Optional.of("the export leaves out " + String.join(" and ", names) + ", because " + reason
+                        + ". transformers and vLLM do not need such a file. For llama.cpp, export to GGUF");
+    }
+
+    private static Map<String, byte[]> nativeVocabularies(Path folder, Optional<Path> source) throws IOException {
+        Map<String, Path> found = new TreeMap<>();
+        if (source.isPresent() && hasSameVocabulary(folder, source.get())) {
+            NativeVocabularies.in(source.get()).forEach(name -> found.put(name, source.get()));
+        }
+        NativeVocabularies.in(folder).forEach(name -> found.put(name, folder));
+        Map<String, byte[]> files = new LinkedHashMap<>();
+        for (Map.Entry<String, Path> file : found.entrySet()) {
+            files.put(file.getKey(), Files.readAllBytes(file.getValue().resolve(file.getKey())));
+        }
+        return files;
+    }
+
+    private static boolean hasSameVocabulary(Path folder, Path other) throws IOException {
+        if (!Files.isRegularFile(folder.resolve(TOKENIZER))) {
+            // Without that file, the added tokens are in the configuration.
+            return hasSameFiles(folder, other, LEGACY_VOCAB_FILES) && hasSameFiles(folder, other, List.of(CONFIG));
+        }
+        return hasSameFiles(folder, other, List.of(TOKENIZER));
+    }
+
+    private static boolean hasSameFiles(Path folder, Path other, List<String> names) throws IOException {
+        for (String name : names) {
+            if (!Files.isRegularFile(other.resolve(name))
+                    || Files.mismatch(folder.resolve(name), other.resolve(name)) >= 0) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static Map<String, byte[]> read(
+            Path folder, Optional<Path> source, ModelSpec model, String type, InferenceDefaults.Chat chat)
+            throws IOException {
         if (!LEGACY_VOCAB_FILES.stream().allMatch(name -> Files.isRegularFile(folder.resolve(name)))) {
             requireFile(folder, TOKENIZER);
         }
@@ -91,9 +169,12 @@ public final class TokenizerFiles {
                 files.put(name, Files.readAllBytes(folder.resolve(name)));
             }
         }
+        files.putAll(nativeVocabularies(folder, source));
+        if (chat == null && Files.isRegularFile(folder.resolve(PROCESSOR_TEMPLATE))) {
+            files.put(PROCESSOR_TEMPLATE, Files.readAllBytes(folder.resolve(PROCESSOR_TEMPLATE)));
+        }
         ObjectNode config = config(folder.resolve(CONFIG));
         AutoTokenizerRule rule = autoTokenizer(folder);
-        rule.complete(config);
         if (model.hasRecordedIds() && !namesEndToken(folder, config)) {
             for (JsonNode token : rule.pipeline().path(ADDED_TOKENS)) {
                 if (token.path("id").asInt(-1) == model.eosId()) {
@@ -101,6 +182,8 @@ public final class TokenizerFiles {
                 }
             }
         }
+        Path map = folder.resolve(SPECIAL_TOKENS_FILE);
+        rule.complete(config, Files.isRegularFile(map) ? config(map) : MissingNode.getInstance(), type);
         if (chat != null) {
             files.put(TEMPLATE, chat.template().getBytes(StandardCharsets.UTF_8));
             config.put(InferenceDefaults.END_KEY, chat.endToken());

@@ -16,8 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.digest.CanonicalJson;
+import org.steelworks.core.family.ConfigEditRule;
 import org.steelworks.core.family.ModelFamilies;
-import org.steelworks.core.family.WrapperFamily;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.ModelConfigReader;
@@ -102,8 +102,8 @@ class WeightEditsTest {
         String text = "{'model_type': 'gemma3', 'text_config': {'sliding_window_pattern': 3, " + SIZES + "}}";
         ObjectNode wrapper = (ObjectNode) CanonicalJson.read(text.replace('\'', '"'), "config.json");
 
-        ObjectNode pruned =
-                WrapperFamily.withTextModel(wrapper, LayerSelection.parse("2-3").apply(ModelFamilies.read(wrapper)));
+        ObjectNode pruned = ConfigEditRule.apply(
+                wrapper, LayerSelection.parse("2-3").apply(ModelFamilies.read(wrapper)), List.of(2, 3));
 
         assertThat(pruned.at("/text_config/layer_types")).hasToString("[\"full_attention\",\"sliding_attention\"]");
         assertThat(pruned.path("text_config").has("sliding_window_pattern")).isFalse();

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.json.Mappers;
@@ -39,8 +40,8 @@ class AutoTokenizerRuleTest {
     }
 
     private JsonNode exportedConfig() throws IOException {
-        return Mappers.JSON.readTree(
-                TokenizerFiles.read(folder, model("llama"), null).get("tokenizer_config.json"));
+        return Mappers.JSON.readTree(TokenizerFiles.forModel(folder, Optional.empty(), model("llama"), null)
+                .get("tokenizer_config.json"));
     }
 
     @Test
@@ -58,14 +59,17 @@ class AutoTokenizerRuleTest {
                 rule("{'pre_tokenizer': {'type': 'Sequence'}}", "{'tokenizer_class': 'GPT2Tokenizer'}");
         for (String type : List.of("granite", "granitemoehybrid", "olmo2", "olmo3", "phi3", "ministral3", "mistral")) {
             assertThat(rule.caveat(type)).as(type).isEmpty();
+            assertThat(exportedClass(rule, type)).as(type).isEqualTo("GPT2Tokenizer");
         }
-        assertThat(rule.caveat("llama")).get().asString().contains("as GPT-2 does");
+        for (String type : List.of("llama", "qwen3", "smollm3", "lfm2", "gemma3_text", "steel", "")) {
+            assertThat(rule.caveat(type)).as(type).isEmpty();
+            assertThat(exportedClass(rule, type)).as(type).isEqualTo("PreTrainedTokenizerFast");
+        }
+        assertThat(exportedClass(rule, "qwen2")).isEqualTo("GPT2Tokenizer");
         ModelSpec qwen35 = ModelConfigReader.read("{\"model_type\": \"qwen3_5_text\"}", "config.json");
         assertThat(rule.caveat(qwen35, true)).get().asString().contains("as Qwen3.5 does");
-        assertThat(rule(GPT2, "{'tokenizer_class': 'GemmaTokenizer'}").caveat("gemma3_text"))
-                .get()
-                .asString()
-                .contains("as Gemma does");
+        assertThat(exportedClass(rule(GPT2, "{'tokenizer_class': 'GemmaTokenizer'}"), "gemma3_text"))
+                .isEqualTo("PreTrainedTokenizerFast");
         assertThat(rule(LLAMA2, LLAMA_CLASS).caveat("phi3")).isEmpty();
     }
 
@@ -103,15 +107,55 @@ class AutoTokenizerRuleTest {
 
     @Test
     void theLlamaClassOfVersion5DepartsFromOlderFiles() throws IOException {
-        assertThat(rule(LLAMA2, LLAMA_CLASS).caveat(model("llama")))
-                .get()
-                .asString()
-                .contains("space at the start");
+        assertThat(rule(LLAMA2, LLAMA_CLASS).caveat(model("llama"))).isEmpty();
+        assertThat(exportedConfig().path("tokenizer_class").asText()).isEqualTo("PreTrainedTokenizerFast");
+        assertThat(exportedConfig().path("padding_side").asText()).isEqualTo("left");
         assertThat(exportedConfig().has("add_bos_token")).isFalse();
         assertThat(rule(LLAMA2, "{'tokenizer_class': 'LlamaTokenizer', 'add_bos_token': false}")
                         .caveat(model("llama")))
                 .get()
                 .asString()
                 .contains("put no BOS token first");
+        assertThat(exportedConfig().path("tokenizer_class").asText()).isEqualTo("LlamaTokenizer");
+    }
+
+    @Test
+    void thePlainClassGetsTheDefaultsOfTheReplacedOne() throws IOException {
+        rule(
+                "{'pre_tokenizer': {'type': 'Sequence'}, 'added_tokens': [{'content': '<|endoftext|>', 'special': true}]}",
+                "{'tokenizer_class': 'GPT2Tokenizer', 'bos_token': null}");
+        Files.writeString(folder.resolve("special_tokens_map.json"), "{\"eos_token\": \"<end>\"}");
+
+        JsonNode config = exportedConfig();
+
+        assertThat(config.path("unk_token").asText()).isEqualTo("<|endoftext|>");
+        assertThat(config.path("bos_token").isNull()).isTrue();
+        assertThat(config.has("eos_token")).isFalse();
+        assertThat(config.path("model_input_names")).hasToString("[\"input_ids\",\"attention_mask\"]");
+    }
+
+    @Test
+    void aClassWhoseCodeIsNotExportedIsReplaced() throws IOException {
+        rule(GPT2, "{'tokenizer_class': 'OwnTokenizer', 'auto_map': {'AutoTokenizer': ['own.OwnTokenizer', null]}}");
+
+        assertThat(exportedConfig()).hasToString("{\"tokenizer_class\":\"PreTrainedTokenizerFast\"}");
+    }
+
+    @Test
+    void onlyMistralsModelTypesPreferTekkenToTheTemplate() {
+        List<String> files = List.of("tekken.json");
+        assertThat(AutoTokenizerRule.templateCaveat(model("ministral3"), files))
+                .get()
+                .asString()
+                .contains("mistral_format=False");
+        assertThat(AutoTokenizerRule.templateCaveat(model("ministral3"), List.of()))
+                .isEmpty();
+        assertThat(AutoTokenizerRule.templateCaveat(model("llama"), files)).isEmpty();
+    }
+
+    private static String exportedClass(AutoTokenizerRule rule, String type) {
+        ObjectNode exported = rule.config().deepCopy();
+        rule.complete(exported, Mappers.JSON.missingNode(), type);
+        return exported.path("tokenizer_class").asText();
     }
 }

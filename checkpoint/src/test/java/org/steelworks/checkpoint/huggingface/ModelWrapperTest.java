@@ -116,13 +116,28 @@ class ModelWrapperTest {
     }
 
     @Test
+    void shouldKeepTheNamesWithWhichTransformersSavesQwen35sTextModel() throws IOException {
+        Map<String, byte[]> stored = model(
+                "{'model_type': 'qwen3_5_text', " + SIZES + "}",
+                name -> name.replaceFirst("^model\\.", "model.language_model."));
+
+        assertThat(tensors(export(UnaryOperator.identity()))).containsExactlyInAnyOrderEntriesOf(stored);
+    }
+
+    @Test
+    void shouldGiveTheGateOfAnEarlierExportItsPublishedName() throws IOException {
+        model("{'model_type': 'lfm3', 'layer_types': ['full_attention'], " + SIZES + "}", name -> name);
+
+        assertThat(tensors(export(UnaryOperator.identity()))).containsKey("model.layers.0.self_attn.gate_proj.weight");
+    }
+
+    @Test
     void shouldReadTheStoredNameOfAGate() throws IOException {
         model(
                 "{'model_type': 'lfm3', 'layer_types': ['full_attention'], " + SIZES + "}",
                 name -> name.replace("g_proj", "gate_proj"));
 
         try (ModelImport model = ModelImport.open(folder)) {
-            assertThat(ModelWrapper.of(model)).isEmpty();
             assertThat(model.storedName("model.layers.0.self_attn.g_proj.weight"))
                     .isEqualTo("model.layers.0.self_attn.gate_proj.weight");
         }

@@ -6,6 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
+import org.steelworks.core.hub.NativeVocabularies;
 import org.steelworks.core.io.Disk;
 import org.steelworks.text.tokens.Tokenizer;
 import org.steelworks.text.tokens.TokenizerFolder;
@@ -28,7 +30,8 @@ public final class TokenizerCopy {
 
     /** Copies the files into an existing folder, and syncs them. */
     static void write(Path tokenizer, Path folder) throws IOException {
-        for (String name : FILES) {
+        for (String name : Stream.concat(FILES.stream(), NativeVocabularies.in(tokenizer).stream())
+                .toList()) {
             if (Files.isRegularFile(tokenizer.resolve(name))) {
                 Files.copy(tokenizer.resolve(name), folder.resolve(name));
                 Disk.sync(folder.resolve(name));

@@ -56,6 +56,14 @@ abstract class BlockFamily extends ModelFamily {
         return config;
     }
 
+    @Override
+    void completeExport(ModelSpec spec, ObjectNode config) {
+        // transformers refuses its own default if that is beyond the vocabulary.
+        if (!config.has(PAD) && defaults.has(PAD) && spec.blocks().paddingRow() < 0) {
+            config.putNull(PAD);
+        }
+    }
+
     /** The embedding's {@code padding_idx}. As in PyTorch, a negative id counts from the end. */
     private static int paddingRow(ConfigKeys keys, boolean given) {
         if (keys.isNull(PAD) || !keys.has(PAD)) {

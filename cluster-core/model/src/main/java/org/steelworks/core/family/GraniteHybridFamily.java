@@ -15,6 +15,7 @@ import org.steelworks.core.spec.ModuleRole;
 final class GraniteHybridFamily extends GraniteFamily {
     private static final String EXPERTS = "num_local_experts";
     private static final String MLP_SIZE = "shared_intermediate_size";
+    private static final String MAMBA_HEADS = "mamba_n_heads";
     private static final String POSITIONS = "position_embedding_type";
 
     GraniteHybridFamily() {
@@ -56,7 +57,20 @@ final class GraniteHybridFamily extends GraniteFamily {
                 .put(MLP_SIZE, spec.feedForward().innerSize())
                 .put(POSITIONS, spec.ropeOf(0).isPresent() ? "rope" : "nope")
                 // No layer uses it, but transformers requires a divisor of twice the hidden size.
-                .put("mamba_n_heads", 1);
+                .put(MAMBA_HEADS, 1);
+        writeTypes(spec, config);
+    }
+
+    @Override
+    void completeExport(ModelSpec spec, ObjectNode config) {
+        super.completeExport(spec, config);
+        if (!config.has(MAMBA_HEADS) && !config.has("mamba_d_head")) {
+            config.put(MAMBA_HEADS, 1);
+        }
+        writeTypes(spec, config);
+    }
+
+    private static void writeTypes(ModelSpec spec, ObjectNode config) {
         // transformers 4 knows only this spelling.
         ArrayNode types = config.putArray(LayerConfig.TYPES);
         IntStream.range(0, spec.layers()).forEach(layer -> types.add("attention"));

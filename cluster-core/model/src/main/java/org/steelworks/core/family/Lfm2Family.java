@@ -68,6 +68,13 @@ final class Lfm2Family extends BlockFamily {
     }
 
     @Override
+    void completeExport(ModelSpec spec, ObjectNode config) {
+        super.completeExport(spec, config);
+        // vLLM reads both, and transformers has no default for them.
+        config.put("block_dim", spec.hiddenSize()).put("conv_dim", spec.hiddenSize());
+    }
+
+    @Override
     public GgufMapping gguf(ModelSpec spec) {
         return new GgufMapping("lfm2")
                 .name(ModuleRole.FINAL_NORM, "token_embd_norm")

@@ -41,6 +41,11 @@ public abstract class ModelFamily {
         return Map.of();
     }
 
+    /** Whether transformers saves and loads the text model alone with the tensor names that it has in a wrapper. */
+    public boolean keepsWrappedNames() {
+        return false;
+    }
+
     /** Whether transformers needs the export's custom model code ({@code modeling_steel.py}) to load the model. */
     public boolean needsModellingFile() {
         return false;
@@ -61,20 +66,26 @@ public abstract class ModelFamily {
         return spec;
     }
 
-    /** Returns the {@code config.json} of an exported model, without the dtype. */
+    /** Returns the {@code config.json} of an exported model that has no source, without the dtype. */
     public final ObjectNode exportConfig(ModelSpec spec) {
         ObjectNode config = JsonNodeFactory.instance.objectNode();
+        writeClass(config);
+        config.setAll(write(exportedSpec(spec)));
+        config.put("attention_dropout", 0.0);
+        addExportKeys(spec, config);
+        completeExport(spec, config);
+        config.put("use_cache", true);
+        return config.has("pad_token_id") ? config : config.putNull("pad_token_id");
+    }
+
+    /** Writes the keys by which transformers finds the model's class. */
+    final void writeClass(ObjectNode config) {
         config.put("model_type", modelType).putArray("architectures").add(architecture);
         if (needsModellingFile()) {
             config.putObject("auto_map")
                     .put("AutoConfig", "modeling_steel.SteelConfig")
                     .put("AutoModelForCausalLM", "modeling_steel.SteelForCausalLM");
         }
-        config.setAll(write(exportedSpec(spec)));
-        config.put("attention_dropout", 0.0);
-        addExportKeys(spec, config);
-        config.put("use_cache", true);
-        return config.has("pad_token_id") ? config : config.putNull("pad_token_id");
     }
 
     /** Describes llama.cpp's architecture for a model. By default there is none, and GGUF exports are refused. */
@@ -87,8 +98,11 @@ public abstract class ModelFamily {
         return false;
     }
 
-    /** Adds the keys that only other tools need. */
+    /** Adds the keys that only other tools read, for a model that has no source. */
     void addExportKeys(ModelSpec spec, ObjectNode config) {}
+
+    /** Adds what transformers or vLLM cannot load the model without, if an export's configuration lacks it. */
+    void completeExport(ModelSpec spec, ObjectNode config) {}
 
     /**
      * The defaults of the transformers config class that differ between families.

@@ -21,6 +21,11 @@ final class Qwen35Family extends BlockFamily {
     }
 
     @Override
+    public boolean keepsWrappedNames() {
+        return true;
+    }
+
+    @Override
     void describe(ConfigKeys keys, ModelSpec.Builder model, BlockSpec.Builder blocks) {
         // transformers ignores these two keys, but the model's other implementations obey them.
         if (!keys.bool("attn_output_gate", true)) {

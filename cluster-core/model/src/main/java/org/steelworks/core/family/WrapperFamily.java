@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.steelworks.core.spec.Keyed;
 import org.steelworks.core.spec.ModelSpec;
@@ -23,12 +22,6 @@ public enum WrapperFamily implements Keyed {
 
     private static final String TYPE = "model_type";
     private static final String TIED = "tie_word_embeddings";
-    private static final String ROPE = "rope_parameters";
-    private static final String VOCAB_SIZE = "vocab_size";
-
-    /** Rules for the type of a layer, which may contradict the {@code layer_types} of a pruned model. */
-    private static final List<String> LAYER_PATTERNS =
-            List.of("full_attention_interval", "sliding_window_pattern", "_sliding_window_pattern");
 
     private final String architecture;
     private final String textTypes;
@@ -82,31 +75,5 @@ public enum WrapperFamily implements Keyed {
             }
         }
         return text;
-    }
-
-    /** Returns a copy of a wrapper's configuration that describes this text model. Keys for images keep their values. */
-    public static ObjectNode withTextModel(ObjectNode wrapper, ModelSpec spec) {
-        ObjectNode config = wrapper.deepCopy().put(TIED, spec.tied());
-        ObjectNode text = config.withObjectProperty(TEXT).put(TIED, spec.tied());
-        ModelSpec described = ModelFamilies.read(config);
-        if (described.equals(spec.toBuilder().recordedIds(-1, List.of()).build())
-                && ModelFamilies.ropeConflict(config).isEmpty()) {
-            return config;
-        }
-        if (described.layers() != spec.layers()) {
-            text.remove(LAYER_PATTERNS);
-        }
-        if (described.vocabSize() != spec.vocabSize() && config.has(VOCAB_SIZE)) {
-            config.put(VOCAB_SIZE, spec.vocabSize());
-        }
-        JsonNode oldRope = text.has(ROPE) ? text.path(ROPE) : text.path("rope_scaling");
-        text.remove(List.of(ROPE, "rope_scaling", RopeConfig.PARTIAL_ROTARY_FACTOR, RopeConfig.ORIGINAL_MAX_POSITIONS));
-        text.setAll(ModelFamilies.of(spec).write(spec));
-        for (Map.Entry<String, JsonNode> field : oldRope.properties()) {
-            if (field.getKey().startsWith("mrope_")) {
-                text.withObjectProperty(ROPE).set(field.getKey(), field.getValue());
-            }
-        }
-        return config;
     }
 }

@@ -18,6 +18,7 @@ import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.ModelWrapper;
+import org.steelworks.checkpoint.huggingface.TokenizerFiles;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.core.device.Trust;
@@ -132,8 +133,14 @@ record ModelFiles(String title, DType dtype, Long wantedStep, Map<String, String
                 run.root(),
                 new RecordedModels(confined).hub(),
                 note -> contents.note(archiveDir + ": " + note));
-        for (ExportFile file : new ModelExport(settings, conventions.forExport(), wrapper)
-                .files(conventions.withTokenIds(model.spec()), weights)) {
+        List<ExportFile> files = new ModelExport(settings, conventions.forExport(), wrapper)
+                .files(conventions.withTokenIds(model.spec()), weights);
+        if (tokenizer != null) {
+            List<String> names = files.stream().map(ExportFile::name).toList();
+            TokenizerFiles.leftOut(tokenizer, wrapper.map(ModelWrapper::folder), names, false)
+                    .ifPresent(note -> contents.note(archiveDir + ": " + note));
+        }
+        for (ExportFile file : files) {
             contents.add(archiveDir, file, file.name().endsWith(".safetensors") ? identity : digest(file));
         }
     }

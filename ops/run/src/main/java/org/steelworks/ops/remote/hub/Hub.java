@@ -19,6 +19,7 @@ import org.steelworks.core.hub.HubModels;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.HubReference;
+import org.steelworks.core.hub.NativeVocabularies;
 import org.steelworks.core.recipe.ModelConfigReader;
 
 /**
@@ -162,9 +163,12 @@ public final class Hub implements HubModels {
                 ? listed.stream()
                         .filter(file -> ModelLicence.isLicenceFile(file) || ModelWrapper.PROCESSOR_FILES.contains(file))
                 : Stream.empty();
+        Stream<String> vocabularies =
+                listed.stream().filter(file -> allFiles && part != HubPart.CONFIG && NativeVocabularies.isOne(file));
         download(
                 commit,
-                Stream.concat(nonWeightFiles.stream().filter(listed::contains), extras)
+                Stream.of(nonWeightFiles.stream().filter(listed::contains), extras, vocabularies)
+                        .flatMap(files -> files)
                         .distinct()
                         .toList());
         for (String file : nonWeightFiles) {

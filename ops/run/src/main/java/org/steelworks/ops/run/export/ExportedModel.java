@@ -26,6 +26,7 @@ final class ExportedModel implements Closeable {
     private final List<Closeable> resources = new ArrayList<>();
     private ModelFolder model;
     private ModelConventions conventions;
+    private Optional<Path> beforeNewTokens = Optional.empty();
     private ModelLicence licence;
     private Optional<Trust> trust;
 
@@ -65,6 +66,7 @@ final class ExportedModel implements Closeable {
         if (edits.addsTokens()) {
             // A mean may have the tokenizer files of another part.
             NewTokens tokens = NewTokens.read(edits, tokenizer(), model, log);
+            beforeNewTokens = conventions.tokenizer();
             Path extended = scratchFolder();
             model = tokens.addTo(model, extended);
             conventions = conventions.withTokenizer(extended, model.spec());
@@ -107,6 +109,11 @@ final class ExportedModel implements Closeable {
     /** Null if the export has no tokenizer. */
     Path tokenizer() {
         return conventions.tokenizer().orElse(null);
+    }
+
+    /** The {@link #tokenizer} before any tokens were added. */
+    Path originalTokenizer() {
+        return beforeNewTokens.orElseGet(this::tokenizer);
     }
 
     ModelConventions conventions() {

@@ -12,6 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.steelworks.checkpoint.gguf.GgufType;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.AutoTokenizerRule;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelWrapper;
@@ -20,6 +21,7 @@ import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.model.MergedAdapter;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.eval.inference.ModelFolder;
@@ -66,15 +68,9 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, ModelEdi
             ModelCard card = exported.card(title, scoreFolders(scores));
             ModelExport.Settings settings =
                     new ModelExport.Settings(dtype, ModelExport.DEFAULT_SHARD_BYTES, tokenizerDir, card);
-            ModelExport export = new ModelExport(
-                    settings,
-                    exported.conventions().forExport(),
-                    RunWrapper.find(
-                            model.source(),
-                            model.spec(),
-                            RunFolder.of(checkpoint),
-                            new RecordedModels(false).hub(),
-                            log));
+            Optional<ModelWrapper> source = source(model);
+            ModelExport export =
+                    new ModelExport(settings, exported.conventions().forExport(), source);
             ModelExport.Report report = adapter
                     ? export.exportAdapter(adapterOf(model), target)
                     : export.export(
@@ -82,9 +78,7 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, ModelEdi
                             counted(exported.model(), 2),
                             target);
             if (tokenizerDir != null) {
-                TokenizerFiles.autoTokenizer(tokenizerDir)
-                        .caveat(model.spec(), ModelWrapper.isIn(target))
-                        .ifPresent(caveat -> log.accept("warning: " + caveat));
+                noteTokenizer(exported, source, report);
             }
             log.accept("wrote " + report.parameters() + " parameters in "
                     + report.files().size() + " files"
@@ -95,6 +89,31 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, ModelEdi
                             : ""));
             return report;
         }
+    }
+
+    private void noteTokenizer(ExportedModel exported, Optional<ModelWrapper> source, ModelExport.Report report)
+            throws IOException {
+        ModelSpec spec = exported.model().spec();
+        TokenizerFiles.autoTokenizer(exported.tokenizer())
+                .caveat(spec, ModelWrapper.isIn(report.folder()))
+                .ifPresent(caveat -> log.accept("warning: " + caveat));
+        AutoTokenizerRule.templateCaveat(spec, report.files())
+                .filter(caveat -> exported.conventions().isFineTuned())
+                .ifPresent(caveat -> log.accept("warning: " + caveat));
+        TokenizerFiles.leftOut(
+                        exported.originalTokenizer(),
+                        source.map(ModelWrapper::folder),
+                        report.files(),
+                        edits.addsTokens())
+                .ifPresent(log);
+    }
+
+    private Optional<ModelWrapper> source(ModelFolder model) throws IOException {
+        List<Integer> kept =
+                edits.layers().map(layers -> layers.layersOf(model.spec())).orElse(List.of());
+        return RunWrapper.find(
+                        model.source(), model.spec(), RunFolder.of(checkpoint), new RecordedModels(false).hub(), log)
+                .map(source -> source.withLayers(kept));
     }
 
     /** Writes a GGUF file and its Modelfile. */

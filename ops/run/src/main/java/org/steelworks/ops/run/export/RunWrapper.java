@@ -24,7 +24,7 @@ import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.run.recipe.FolderRecipe;
 
 /**
- * Finds the multimodal wrapper that a model's training started from. A run has it in its copy of the starting model,
+ * Finds the Hugging Face folder that a model's training started from. A run has it in its copy of the starting model,
  * or in the hub's cache. Blocks on disk I/O.
  */
 public final class RunWrapper {
@@ -34,6 +34,9 @@ public final class RunWrapper {
     static final String LOST_EARLIER = "only the text model is exported, because this run started from another run"
             + " whose starting model was not found. If that model has parts for images, restore it and train this run"
             + " again in a new folder";
+
+    static final String NO_CONFIG = "config.json has only the keys that Steelworks knows, because that of the starting"
+            + " model was not found or is damaged. To keep its other keys, restore it and export the run again";
 
     private RunWrapper() {}
 
@@ -48,13 +51,10 @@ public final class RunWrapper {
      * @param run the folder of the run that they may belong to
      * @param hub downloads a wrapper that is missing from the cache
      * @param notes receives a warning if the starting model is gone
-     * @return empty if the model has no wrapper, or if that is unknown
+     * @return empty if the model began with random weights, or if its source is gone
      */
     public static Optional<ModelWrapper> find(
             WeightSource weights, ModelSpec spec, Path run, Hub hub, Consumer<String> notes) throws IOException {
-        if (!WrapperFamily.canHold(spec)) {
-            return Optional.empty();
-        }
         if (weights instanceof ModelImport model) {
             return of(model, notes);
         }
@@ -73,14 +73,19 @@ public final class RunWrapper {
             start = name.isEmpty() ? Optional.empty() : snapshot(name.get(), hub, notes);
         }
         Optional<Path> described = start.filter(folder -> Files.isRegularFile(folder.resolve("config.json")));
+        if (!WrapperFamily.canHold(spec)) {
+            // Without a recipe, nothing says that the model had a source.
+            return start.isEmpty() && recorded.isEmpty() ? Optional.empty() : textModel(described, notes);
+        }
         if (described.isPresent()) {
             noteEarlierLoss(described.get(), notes);
         }
         if (described.filter(RunInputCopies::hasWeights).isEmpty()) {
             if (described.isEmpty() || ModelWrapper.isAnnouncedIn(described.get())) {
                 notes.accept(NOT_FOUND);
+                return Optional.empty();
             }
-            return Optional.empty();
+            return textModel(described, notes);
         }
         try (ModelImport model = ModelImport.open(described.get(), spec)) {
             return ModelWrapper.of(model);
@@ -90,8 +95,18 @@ public final class RunWrapper {
             }
             // The run's own weights are enough for a text model.
             notes.accept("only the text model is exported, because the starting model is damaged: " + e.getMessage());
-            return Optional.empty();
+            return ModelWrapper.isAnnouncedIn(described.get())
+                    ? Optional.empty()
+                    : ModelWrapper.ofTextModel(described.get());
         }
+    }
+
+    private static Optional<ModelWrapper> textModel(Optional<Path> folder, Consumer<String> notes) throws IOException {
+        Optional<ModelWrapper> source = folder.isEmpty() ? Optional.empty() : ModelWrapper.ofTextModel(folder.get());
+        if (source.isEmpty()) {
+            notes.accept(NO_CONFIG);
+        }
+        return source;
     }
 
     /** Returns a model's folder in the cache. Its weights are downloaded only if it has more than a text model. */

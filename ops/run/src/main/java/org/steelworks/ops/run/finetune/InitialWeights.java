@@ -18,6 +18,7 @@ import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.ModelWrapper;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.core.family.WrapperFamily;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
@@ -207,7 +208,8 @@ public final class InitialWeights {
                         RunWrapper.find(folder.source(), folder.spec(), RunFolder.of(source), notes::add);
                 notes.forEach(
                         note -> LoggerFactory.getLogger(InitialWeights.class).warn("{}: {}", init, note));
-                new InitialModelOrigin(init.toString(), "", "", !notes.isEmpty()).write(Disk.createFolders(runDir));
+                boolean lostWrapper = !notes.isEmpty() && WrapperFamily.canHold(folder.spec());
+                new InitialModelOrigin(init.toString(), "", "", lostWrapper).write(Disk.createFolders(runDir));
                 ModelCard card = new ModelCard(
                         FOLDER,
                         List.of(folder.provenance()),

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.function.Predicate;
 import org.steelworks.checkpoint.huggingface.MergedAdapterFile;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
+import org.steelworks.core.hub.NativeVocabularies;
 import org.steelworks.core.io.Disk;
 
 /** Gives a run its own copies of another run's files. A copy is durable, and outlives the deletion of the original. */
@@ -32,6 +33,7 @@ public final class FileCopies {
         String name = file.getFileName().toString();
         return Files.isRegularFile(file)
                 && (name.matches(".*\\.(safetensors|json|txt|jinja|model)")
+                        || NativeVocabularies.isOne(name)
                         || name.equals(MergedAdapterFile.FILE)
                         || name.equals(ModelLicence.CARD)
                         || ModelLicence.isLicenceFile(name));

@@ -8,6 +8,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.hub.NativeVocabularies;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.ops.run.folder.RunFolder;
@@ -81,7 +82,8 @@ public final class RunTokenizer {
         store.delete(temporary);
         store.makeFolder(temporary);
         AtomicPublish publish = new AtomicPublish(store);
-        for (String file : FILES) {
+        for (String file : Stream.concat(FILES.stream(), NativeVocabularies.in(source).stream())
+                .toList()) {
             if (Files.isRegularFile(source.resolve(file))) {
                 publish.file(temporary, file, Files.readAllBytes(source.resolve(file)));
             }

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -134,6 +135,18 @@ class HubTest {
         assertThat(repository.resolve("refs/main")).hasBinaryContent(FIRST_COMMIT.getBytes(UTF_8));
         fetch(REPO_ID);
         assertThat(server.downloads()).hasSameSizeAs(files.keySet());
+    }
+
+    @Test
+    void fetchesTheVocabulariesOfOtherPrograms() throws IOException {
+        Map<String, byte[]> all = new HashMap<>(files);
+        List.of("tekken.json", "tokenizer.model.v3", "tokenizer.py")
+                .forEach(name -> all.put(name, name.getBytes(UTF_8)));
+        server.push("main", FIRST_COMMIT, all);
+
+        assertThat(fetch(REPO_ID).toFile().list())
+                .contains("tekken.json", "tokenizer.model.v3")
+                .doesNotContain("tokenizer.py");
     }
 
     @Test

@@ -45,7 +45,7 @@ class InitialWeightsTest {
             InitialWeights.copyWeights(new ModelSource(null, spec, previous.toString(), null), run);
             List<String> notes = new ArrayList<>();
 
-            assertThat(RunWrapper.find(ZEROS, spec, run, notes::add)).isEmpty();
+            assertThat(RunWrapper.find(ZEROS, spec, run, notes::add)).isPresent();
             assertThat(notes).hasSize(isGone ? 1 : 0).allMatch(note -> note.startsWith("only the text model"));
             previous = run.resolve("start");
         }
