@@ -82,7 +82,7 @@ public final class ModelExport {
 
     private final Settings settings;
     private final InferenceDefaults usage;
-    private final Optional<ModelWrapper> wrapper;
+    private final Optional<SourceFolder> source;
 
     /** Creates an exporter for a model that Steelworks pretrained. */
     public ModelExport(Settings settings) {
@@ -93,9 +93,9 @@ public final class ModelExport {
         this(settings, usage, Optional.empty());
     }
 
-    /** @param wrapper the folder that the model came from, whose keys, names and files the export keeps */
-    public ModelExport(Settings settings, InferenceDefaults usage, Optional<ModelWrapper> wrapper) {
-        this.wrapper = wrapper;
+    /** @param source the folder that the model came from, whose keys, names and files the export keeps */
+    public ModelExport(Settings settings, InferenceDefaults usage, Optional<SourceFolder> source) {
+        this.source = source;
         this.settings = settings;
         this.usage = usage;
     }
@@ -141,7 +141,7 @@ public final class ModelExport {
         ModelSpec spec = model.base().spec();
         ParameterTable table = ParameterTable.of(spec.withLora(lora));
         Path base = model.exportedBase();
-        boolean wrapped = ModelWrapper.isIn(base);
+        boolean wrapped = SourceFolder.isWrapper(base);
         Map<String, byte[]> smallFiles = new LinkedHashMap<>();
         smallFiles.put(PeftConfig.FILE, json(PeftConfig.toJson(wrapped ? inWrapper(lora, spec) : lora, base)));
         smallFiles.put(PeftConfig.BASE_FILE, json(PeftConfig.baseJson(model.baseDigest(), lora.base())));
@@ -149,7 +149,7 @@ public final class ModelExport {
                 "generation_config.json",
                 json(usage.generationConfigOrDefault(HuggingFaceConfig.generationConfig(spec, settings.doSample()))));
         if (settings.tokenizer() != null) {
-            smallFiles.putAll(TokenizerFiles.forAdapter(settings.tokenizer(), source(), spec, usage.chat()));
+            smallFiles.putAll(TokenizerFiles.forAdapter(settings.tokenizer(), sourcePath(), spec, usage.chat()));
         }
         String baseName = HubName.ofSnapshot(base).map(HubName::toString).orElse(base.toString());
         smallFiles.put(
@@ -218,10 +218,10 @@ public final class ModelExport {
         Map<String, byte[]> smallFiles = new LinkedHashMap<>();
         smallFiles.put(
                 "config.json",
-                json(wrapper.map(outer -> outer.config(spec, settings.dtype()))
+                json(source.map(outer -> outer.config(spec, settings.dtype()))
                         .orElseGet(() -> HuggingFaceConfig.config(spec, settings.dtype()))));
-        if (wrapper.isPresent()) {
-            smallFiles.putAll(wrapper.get().processorFiles());
+        if (source.isPresent()) {
+            smallFiles.putAll(source.get().processorFiles());
         }
         smallFiles.put(
                 "generation_config.json",
@@ -232,19 +232,19 @@ public final class ModelExport {
                     Resources.bytes(ModelExport.class, "/export/" + HuggingFaceConfig.MODELLING_FILE));
         }
         if (settings.tokenizer() != null) {
-            smallFiles.putAll(TokenizerFiles.forModel(settings.tokenizer(), source(), spec, usage.chat()));
+            smallFiles.putAll(TokenizerFiles.forModel(settings.tokenizer(), sourcePath(), spec, usage.chat()));
         }
         String card = settings.card()
                 .text(
                         spec,
-                        wrapper.filter(ModelWrapper::isMultimodal).isPresent(),
+                        source.filter(SourceFolder::isMultimodal).isPresent(),
                         settings.dtype(),
                         settings.tokenizer() == null ? null : TokenizerFiles.autoTokenizer(settings.tokenizer()));
         smallFiles.put("README.md", card.getBytes(StandardCharsets.UTF_8));
         smallFiles.putAll(settings.card().licenceFor(spec).files());
 
         TensorNames names =
-                wrapper.map(ModelWrapper::names).orElse(TensorNames.PLAIN).published(spec);
+                source.map(SourceFolder::names).orElse(TensorNames.PLAIN).published(spec);
         Map<String, Parameter> parameters = new LinkedHashMap<>();
         ParameterTable.of(spec).parameters().forEach(each -> parameters.put(names.stored(each.name()), each));
         ShardPlan plan = plan(parameters);
@@ -279,12 +279,12 @@ public final class ModelExport {
         return files.stream().map(ExportFile::name).toList();
     }
 
-    private Optional<Path> source() {
-        return wrapper.map(ModelWrapper::folder);
+    private Optional<Path> sourcePath() {
+        return source.map(SourceFolder::folder);
     }
 
-    private Map<String, ModelWrapper.StoredTensor> copied() {
-        return wrapper.map(ModelWrapper::tensors).orElse(Map.of());
+    private Map<String, SourceFolder.StoredTensor> copied() {
+        return source.map(SourceFolder::tensors).orElse(Map.of());
     }
 
     private void compareCopies(Path folder) throws IOException {
@@ -294,7 +294,7 @@ public final class ModelExport {
         ByteBuffer expected = ByteBuffer.allocate(CHUNK_ELEMENTS);
         ByteBuffer stored = ByteBuffer.allocate(CHUNK_ELEMENTS);
         try (ModelImport model = ModelImport.open(folder)) {
-            for (ModelWrapper.StoredTensor copy : model.otherTensors().values()) {
+            for (SourceFolder.StoredTensor copy : model.otherTensors().values()) {
                 for (long offset = 0; offset < copy.spec().bytes(); offset += CHUNK_ELEMENTS) {
                     int count = (int) Math.min(CHUNK_ELEMENTS, copy.spec().bytes() - offset);
                     copied().get(copy.spec().name())

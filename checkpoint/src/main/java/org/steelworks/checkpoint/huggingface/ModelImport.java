@@ -120,13 +120,13 @@ public final class ModelImport implements WeightSource, Closeable {
     }
 
     /** The tensors beside the text model, by name. */
-    Map<String, ModelWrapper.StoredTensor> otherTensors() {
-        Map<String, ModelWrapper.StoredTensor> others = new TreeMap<>();
+    Map<String, SourceFolder.StoredTensor> otherTensors() {
+        Map<String, SourceFolder.StoredTensor> others = new TreeMap<>();
         locations.forEach((name, at) -> {
             if (TensorNames.isBesideTextModel(name)) {
                 others.put(
                         name,
-                        new ModelWrapper.StoredTensor(
+                        new SourceFolder.StoredTensor(
                                 new SafetensorsHeader.TensorSpec(
                                         name, at.tensor().type(), at.tensor().shape()),
                                 Path.of(at.file().name()),

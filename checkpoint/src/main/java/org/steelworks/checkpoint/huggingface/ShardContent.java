@@ -21,7 +21,7 @@ final class ShardContent implements ExportFile.Content {
     private final byte[] header;
     private final TreeMap<Long, SafetensorsHeader.Entry> tensors = new TreeMap<>();
     private final Values values;
-    private final Map<String, ModelWrapper.StoredTensor> copied;
+    private final Map<String, SourceFolder.StoredTensor> copied;
 
     /**
      * @param parameters maps a tensor name in the file to its parameter
@@ -31,11 +31,11 @@ final class ShardContent implements ExportFile.Content {
             SafetensorsHeader header,
             Function<String, Parameter> parameters,
             WeightSource weights,
-            Map<String, ModelWrapper.StoredTensor> copied) {
+            Map<String, SourceFolder.StoredTensor> copied) {
         this(header, (tensor, first, out) -> weights.read(parameters.apply(tensor), first, out), copied);
     }
 
-    ShardContent(SafetensorsHeader header, Values values, Map<String, ModelWrapper.StoredTensor> copied) {
+    ShardContent(SafetensorsHeader header, Values values, Map<String, SourceFolder.StoredTensor> copied) {
         this.copied = copied;
         this.header = header.toBytes();
         this.values = values;

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.checkpoint.huggingface.ModelWrapper;
+import org.steelworks.checkpoint.huggingface.SourceFolder;
 import org.steelworks.core.io.Disk;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.Steel;
@@ -63,7 +63,7 @@ class WrapperExportSystemTest {
     private void assertExportsWrapper(Object model, Path original) throws IOException {
         export(model);
         Path out = folder.resolve("out");
-        assertThat(ModelWrapper.isIn(out)).as("%s", model).isTrue();
+        assertThat(SourceFolder.isWrapper(out)).as("%s", model).isTrue();
         assertThat(TinyWrapper.otherParts(out)).as("%s", model).isEqualTo(TinyWrapper.otherParts(original));
     }
 

@@ -17,7 +17,7 @@ import org.steelworks.checkpoint.huggingface.ExportFile;
 import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
-import org.steelworks.checkpoint.huggingface.ModelWrapper;
+import org.steelworks.checkpoint.huggingface.SourceFolder;
 import org.steelworks.checkpoint.huggingface.TokenizerFiles;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
@@ -29,7 +29,7 @@ import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.remote.hub.RecordedModels;
 import org.steelworks.ops.run.export.ExportDetails;
-import org.steelworks.ops.run.export.RunWrapper;
+import org.steelworks.ops.run.export.RunSource;
 import org.steelworks.ops.run.files.AuditFile;
 import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.start.RunLicence;
@@ -127,17 +127,17 @@ record ModelFiles(String title, DType dtype, Long wantedStep, Map<String, String
             }
         };
 
-        Optional<ModelWrapper> wrapper = RunWrapper.find(
+        Optional<SourceFolder> source = RunSource.find(
                 model.source(),
                 model.spec(),
                 run.root(),
                 new RecordedModels(confined).hub(),
                 note -> contents.note(archiveDir + ": " + note));
-        List<ExportFile> files = new ModelExport(settings, conventions.forExport(), wrapper)
+        List<ExportFile> files = new ModelExport(settings, conventions.forExport(), source)
                 .files(conventions.withTokenIds(model.spec()), weights);
         if (tokenizer != null) {
             List<String> names = files.stream().map(ExportFile::name).toList();
-            TokenizerFiles.leftOut(tokenizer, wrapper.map(ModelWrapper::folder), names, false)
+            TokenizerFiles.leftOut(tokenizer, source.map(SourceFolder::folder), names, false)
                     .ifPresent(note -> contents.note(archiveDir + ": " + note));
         }
         for (ExportFile file : files) {

@@ -10,7 +10,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.checkpoint.huggingface.ExportFile;
-import org.steelworks.checkpoint.huggingface.ModelWrapper;
+import org.steelworks.checkpoint.huggingface.SourceFolder;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.ops.testkit.TinyWrapper;
@@ -33,7 +33,7 @@ class ModelFilesTest {
             }
         }
 
-        assertThat(ModelWrapper.isIn(out)).isTrue();
+        assertThat(SourceFolder.isWrapper(out)).isTrue();
         assertThat(TinyWrapper.otherParts(out)).hasSize(3).isEqualTo(TinyWrapper.otherParts(start));
     }
 }

@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
-import org.steelworks.checkpoint.huggingface.ModelWrapper;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.checkpoint.huggingface.SourceFolder;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubException.Kind;
 import org.steelworks.core.hub.HubModels;
@@ -161,7 +161,7 @@ public final class Hub implements HubModels {
         List<String> nonWeightFiles = RepositoryFiles.nonWeightFiles(part, allFiles);
         Stream<String> extras = nonWeightFiles.contains(ModelLicence.FILE)
                 ? listed.stream()
-                        .filter(file -> ModelLicence.isLicenceFile(file) || ModelWrapper.PROCESSOR_FILES.contains(file))
+                        .filter(file -> ModelLicence.isLicenceFile(file) || SourceFolder.PROCESSOR_FILES.contains(file))
                 : Stream.empty();
         Stream<String> vocabularies =
                 listed.stream().filter(file -> allFiles && part != HubPart.CONFIG && NativeVocabularies.isOne(file));

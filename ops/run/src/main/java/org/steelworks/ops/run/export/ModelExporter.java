@@ -15,7 +15,7 @@ import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.AutoTokenizerRule;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
-import org.steelworks.checkpoint.huggingface.ModelWrapper;
+import org.steelworks.checkpoint.huggingface.SourceFolder;
 import org.steelworks.checkpoint.huggingface.TokenizerFiles;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.model.MergedAdapter;
@@ -68,7 +68,7 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, ModelEdi
             ModelCard card = exported.card(title, scoreFolders(scores));
             ModelExport.Settings settings =
                     new ModelExport.Settings(dtype, ModelExport.DEFAULT_SHARD_BYTES, tokenizerDir, card);
-            Optional<ModelWrapper> source = source(model);
+            Optional<SourceFolder> source = source(model);
             ModelExport export =
                     new ModelExport(settings, exported.conventions().forExport(), source);
             ModelExport.Report report = adapter
@@ -91,27 +91,27 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, ModelEdi
         }
     }
 
-    private void noteTokenizer(ExportedModel exported, Optional<ModelWrapper> source, ModelExport.Report report)
+    private void noteTokenizer(ExportedModel exported, Optional<SourceFolder> source, ModelExport.Report report)
             throws IOException {
         ModelSpec spec = exported.model().spec();
         TokenizerFiles.autoTokenizer(exported.tokenizer())
-                .caveat(spec, ModelWrapper.isIn(report.folder()))
+                .caveat(spec, SourceFolder.isWrapper(report.folder()))
                 .ifPresent(caveat -> log.accept("warning: " + caveat));
         AutoTokenizerRule.templateCaveat(spec, report.files())
                 .filter(caveat -> exported.conventions().isFineTuned())
                 .ifPresent(caveat -> log.accept("warning: " + caveat));
         TokenizerFiles.leftOut(
                         exported.originalTokenizer(),
-                        source.map(ModelWrapper::folder),
+                        source.map(SourceFolder::folder),
                         report.files(),
                         edits.addsTokens())
                 .ifPresent(log);
     }
 
-    private Optional<ModelWrapper> source(ModelFolder model) throws IOException {
+    private Optional<SourceFolder> source(ModelFolder model) throws IOException {
         List<Integer> kept =
                 edits.layers().map(layers -> layers.layersOf(model.spec())).orElse(List.of());
-        return RunWrapper.find(
+        return RunSource.find(
                         model.source(), model.spec(), RunFolder.of(checkpoint), new RecordedModels(false).hub(), log)
                 .map(source -> source.withLayers(kept));
     }

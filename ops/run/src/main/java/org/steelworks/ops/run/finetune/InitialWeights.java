@@ -16,8 +16,8 @@ import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
-import org.steelworks.checkpoint.huggingface.ModelWrapper;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.checkpoint.huggingface.SourceFolder;
 import org.steelworks.core.family.WrapperFamily;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.StepName;
@@ -30,7 +30,7 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.run.data.RunData;
-import org.steelworks.ops.run.export.RunWrapper;
+import org.steelworks.ops.run.export.RunSource;
 import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.identity.UploadId;
 import org.steelworks.ops.run.recipe.FolderRecipe;
@@ -204,8 +204,8 @@ public final class InitialWeights {
             Path source = StepName.of(init).isPresent() ? runDir.resolve(STEP_FOLDER) : init;
             try (ModelFolder folder = ModelFolder.open(source)) {
                 List<String> notes = new ArrayList<>();
-                Optional<ModelWrapper> wrapper =
-                        RunWrapper.find(folder.source(), folder.spec(), RunFolder.of(source), notes::add);
+                Optional<SourceFolder> origin =
+                        RunSource.find(folder.source(), folder.spec(), RunFolder.of(source), notes::add);
                 notes.forEach(
                         note -> LoggerFactory.getLogger(InitialWeights.class).warn("{}: {}", init, note));
                 boolean lostWrapper = !notes.isEmpty() && WrapperFamily.canHold(folder.spec());
@@ -218,7 +218,7 @@ public final class InitialWeights {
                 new ModelExport(
                                 new ModelExport.Settings(DType.F32, ModelExport.DEFAULT_SHARD_BYTES, tokenizer, card),
                                 (conventions == null ? ModelConventions.read(init, null) : conventions).forExport(),
-                                wrapper)
+                                origin)
                         .export(folder.spec(), folder.source(), copy);
             }
             InitialModelCopy.deduplicateWithHardLinks(runDir);

@@ -16,7 +16,7 @@ import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
-import org.steelworks.ops.run.export.RunWrapper;
+import org.steelworks.ops.run.export.RunSource;
 import org.steelworks.ops.testkit.TinyModel;
 
 class InitialWeightsTest {
@@ -45,7 +45,7 @@ class InitialWeightsTest {
             InitialWeights.copyWeights(new ModelSource(null, spec, previous.toString(), null), run);
             List<String> notes = new ArrayList<>();
 
-            assertThat(RunWrapper.find(ZEROS, spec, run, notes::add)).isPresent();
+            assertThat(RunSource.find(ZEROS, spec, run, notes::add)).isPresent();
             assertThat(notes).hasSize(isGone ? 1 : 0).allMatch(note -> note.startsWith("only the text model"));
             previous = run.resolve("start");
         }

@@ -11,7 +11,7 @@ import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
 import org.steelworks.checkpoint.huggingface.ModelImport;
-import org.steelworks.checkpoint.huggingface.ModelWrapper;
+import org.steelworks.checkpoint.huggingface.SourceFolder;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.family.WrapperFamily;
 import org.steelworks.core.hub.HubException;
@@ -27,7 +27,7 @@ import org.steelworks.ops.run.recipe.FolderRecipe;
  * Finds the Hugging Face folder that a model's training started from. A run has it in its copy of the starting model,
  * or in the hub's cache. Blocks on disk I/O.
  */
-public final class RunWrapper {
+public final class RunSource {
     static final String NOT_FOUND = "only the text model is exported, because the starting model was not found."
             + " If it has parts for images, restore it and export the run again";
 
@@ -38,10 +38,10 @@ public final class RunWrapper {
     static final String NO_CONFIG = "config.json has only the keys that Steelworks knows, because that of the starting"
             + " model was not found or is damaged. To keep its other keys, restore it and export the run again";
 
-    private RunWrapper() {}
+    private RunSource() {}
 
     /** As {@link #find(WeightSource, ModelSpec, Path, Hub, Consumer)}, without any download. */
-    public static Optional<ModelWrapper> find(WeightSource weights, ModelSpec spec, Path run, Consumer<String> notes)
+    public static Optional<SourceFolder> find(WeightSource weights, ModelSpec spec, Path run, Consumer<String> notes)
             throws IOException {
         return find(weights, spec, run, Hub.cacheOnly(HubSettings.ofProcess()), notes);
     }
@@ -53,7 +53,7 @@ public final class RunWrapper {
      * @param notes receives a warning if the starting model is gone
      * @return empty if the model began with random weights, or if its source is gone
      */
-    public static Optional<ModelWrapper> find(
+    public static Optional<SourceFolder> find(
             WeightSource weights, ModelSpec spec, Path run, Hub hub, Consumer<String> notes) throws IOException {
         if (weights instanceof ModelImport model) {
             return of(model, notes);
@@ -81,28 +81,28 @@ public final class RunWrapper {
             noteEarlierLoss(described.get(), notes);
         }
         if (described.filter(RunInputCopies::hasWeights).isEmpty()) {
-            if (described.isEmpty() || ModelWrapper.isAnnouncedIn(described.get())) {
+            if (described.isEmpty() || SourceFolder.announcesOtherTensors(described.get())) {
                 notes.accept(NOT_FOUND);
                 return Optional.empty();
             }
             return textModel(described, notes);
         }
         try (ModelImport model = ModelImport.open(described.get(), spec)) {
-            return ModelWrapper.of(model);
+            return SourceFolder.of(model);
         } catch (FormatException e) {
-            if (ModelWrapper.isIn(described.get())) {
+            if (SourceFolder.isWrapper(described.get())) {
                 throw e;
             }
             // The run's own weights are enough for a text model.
             notes.accept("only the text model is exported, because the starting model is damaged: " + e.getMessage());
-            return ModelWrapper.isAnnouncedIn(described.get())
+            return SourceFolder.announcesOtherTensors(described.get())
                     ? Optional.empty()
-                    : ModelWrapper.ofTextModel(described.get());
+                    : SourceFolder.ofTextModel(described.get());
         }
     }
 
-    private static Optional<ModelWrapper> textModel(Optional<Path> folder, Consumer<String> notes) throws IOException {
-        Optional<ModelWrapper> source = folder.isEmpty() ? Optional.empty() : ModelWrapper.ofTextModel(folder.get());
+    private static Optional<SourceFolder> textModel(Optional<Path> folder, Consumer<String> notes) throws IOException {
+        Optional<SourceFolder> source = folder.isEmpty() ? Optional.empty() : SourceFolder.ofTextModel(folder.get());
         if (source.isEmpty()) {
             notes.accept(NO_CONFIG);
         }
@@ -113,7 +113,7 @@ public final class RunWrapper {
     private static Optional<Path> snapshot(HubName name, Hub hub, Consumer<String> notes) throws IOException {
         try {
             Path folder = hub.fetch(name, HubPart.CONFIG);
-            if (RunInputCopies.hasWeights(folder) || !ModelWrapper.isAnnouncedIn(folder)) {
+            if (RunInputCopies.hasWeights(folder) || !SourceFolder.announcesOtherTensors(folder)) {
                 return Optional.of(folder);
             }
             notes.accept("the export needs the other tensors of " + name + ", which is not in the cache");
@@ -124,9 +124,9 @@ public final class RunWrapper {
         }
     }
 
-    private static Optional<ModelWrapper> of(ModelImport model, Consumer<String> notes) throws IOException {
+    private static Optional<SourceFolder> of(ModelImport model, Consumer<String> notes) throws IOException {
         noteEarlierLoss(model.folder(), notes);
-        return ModelWrapper.of(model);
+        return SourceFolder.of(model);
     }
 
     private static void noteEarlierLoss(Path start, Consumer<String> notes) throws IOException {

@@ -30,7 +30,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.Shape;
 
-class ModelWrapperTest {
+class SourceFolderTest {
     private static final String SIZES = "'vocab_size': 16, 'hidden_size': 8, 'intermediate_size': 4, 'head_dim': 8,"
             + " 'num_hidden_layers': 1, 'num_attention_heads': 1, 'num_key_value_heads': 1, 'linear_num_key_heads': 1,"
             + " 'linear_num_value_heads': 1, 'linear_key_head_dim': 2, 'linear_value_head_dim': 2";
@@ -103,7 +103,7 @@ class ModelWrapperTest {
         Path out = export(UnaryOperator.identity());
 
         assertThat(tensors(out)).containsExactlyInAnyOrderEntriesOf(stored);
-        assertThat(ModelWrapper.isIn(out)).isFalse();
+        assertThat(SourceFolder.isWrapper(out)).isFalse();
         assertThat(out.resolve("config.json")).content().contains("mtp_num_hidden_layers");
         assertThat(out.resolve("README.md")).content().contains("AutoModelForCausalLM");
     }
@@ -214,7 +214,7 @@ class ModelWrapperTest {
         ModelExport.Settings settings =
                 new ModelExport.Settings(DType.F32, 1 << 20, null, new ModelCard("tiny", List.of(), List.of()));
         try (ModelImport model = ModelImport.open(folder)) {
-            return new ModelExport(settings, InferenceDefaults.PRETRAINED, ModelWrapper.of(model))
+            return new ModelExport(settings, InferenceDefaults.PRETRAINED, SourceFolder.of(model))
                     .export(change.apply(model.spec()), model, folder.resolve("out"))
                     .folder();
         }

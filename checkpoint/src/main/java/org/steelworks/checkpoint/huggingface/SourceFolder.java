@@ -27,7 +27,7 @@ import org.steelworks.core.tensor.DType;
  * tensors beside the text model, the preprocessor's files and the {@link NativeVocabularies}. Immutable. It holds no
  * open file.
  */
-public final class ModelWrapper {
+public final class SourceFolder {
     /** The files in which transformers stores how images and videos are prepared. */
     public static final List<String> PROCESSOR_FILES =
             List.of("preprocessor_config.json", "processor_config.json", "video_preprocessor_config.json");
@@ -53,7 +53,7 @@ public final class ModelWrapper {
     /** Empty if no layer was removed. */
     private final List<Integer> keptLayers;
 
-    private ModelWrapper(
+    private SourceFolder(
             Path folder,
             ObjectNode config,
             TensorNames names,
@@ -67,10 +67,10 @@ public final class ModelWrapper {
     }
 
     /** Reads the folder of an opened model. Returns empty if it has no configuration that Steelworks can read. */
-    public static Optional<ModelWrapper> of(ModelImport model) throws IOException {
+    public static Optional<SourceFolder> of(ModelImport model) throws IOException {
         boolean keepsNames = ModelFamilies.of(model.spec()).keepsWrappedNames();
         return supportedConfig(model.folder())
-                .map(config -> new ModelWrapper(
+                .map(config -> new SourceFolder(
                         model.folder(),
                         config,
                         keepsNames || WrapperFamily.of(config).isPresent() ? model.names() : TensorNames.PLAIN,
@@ -79,10 +79,10 @@ public final class ModelWrapper {
     }
 
     /** Like {@link #of}, for a folder that has only a text model. It needs no weights. */
-    public static Optional<ModelWrapper> ofTextModel(Path folder) throws IOException {
+    public static Optional<SourceFolder> ofTextModel(Path folder) throws IOException {
         return supportedConfig(folder)
                 .filter(config -> WrapperFamily.of(config).isEmpty())
-                .map(config -> new ModelWrapper(folder, config, TensorNames.PLAIN, Map.of(), List.of()));
+                .map(config -> new SourceFolder(folder, config, TensorNames.PLAIN, Map.of(), List.of()));
     }
 
     private static Optional<ObjectNode> supportedConfig(Path folder) throws IOException {
@@ -97,8 +97,8 @@ public final class ModelWrapper {
     }
 
     /** Returns this source for an export that has only these of its layers. */
-    public ModelWrapper withLayers(List<Integer> kept) {
-        return new ModelWrapper(folder, config, names, tensors, kept);
+    public SourceFolder withLayers(List<Integer> kept) {
+        return new SourceFolder(folder, config, names, tensors, kept);
     }
 
     public Path folder() {
@@ -106,13 +106,14 @@ public final class ModelWrapper {
     }
 
     /** Whether a folder's {@code config.json} is that of a wrapper. */
-    public static boolean isIn(Path folder) throws IOException {
+    public static boolean isWrapper(Path folder) throws IOException {
         return WrapperFamily.of(readConfig(folder)).isPresent();
     }
 
     /** Whether a folder's {@code config.json} announces tensors beside the text model. */
-    public static boolean isAnnouncedIn(Path folder) throws IOException {
-        return isIn(folder) || readConfig(folder).path("mtp_num_hidden_layers").asInt() > 0;
+    public static boolean announcesOtherTensors(Path folder) throws IOException {
+        return isWrapper(folder)
+                || readConfig(folder).path("mtp_num_hidden_layers").asInt() > 0;
     }
 
     /** Returns an empty object if the folder has no configuration. */

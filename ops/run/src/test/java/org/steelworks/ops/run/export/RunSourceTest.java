@@ -25,7 +25,7 @@ import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.remote.hub.LocalHub;
 import org.steelworks.ops.testkit.TinyWrapper;
 
-class RunWrapperTest {
+class RunSourceTest {
     private static final String CONFIG =
             """
             {"model_type": "gemma3", "text_config": {"vocab_size": 4, "hidden_size": 8, "intermediate_size": 4,
@@ -36,17 +36,17 @@ class RunWrapperTest {
     void shouldFindTheWrapperInTheRunOrWarn(@TempDir Path run) throws IOException {
         ModelSpec spec = ModelConfigReader.read(CONFIG, "config.json");
         List<String> notes = new ArrayList<>();
-        assertThat(RunWrapper.find(ZEROS, spec, run, notes::add)).isEmpty();
-        assertThat(notes).containsExactly(RunWrapper.NOT_FOUND);
+        assertThat(RunSource.find(ZEROS, spec, run, notes::add)).isEmpty();
+        assertThat(notes).containsExactly(RunSource.NOT_FOUND);
 
         notes.clear();
         ModelCard card = new ModelCard("tiny", List.of(), List.of());
         new ModelExport(new ModelExport.Settings(DType.F32, 1 << 20, null, card))
                 .export(spec, ZEROS, run.resolve("start"));
-        assertThat(RunWrapper.find(ZEROS, spec, run, notes::add)).isPresent();
+        assertThat(RunSource.find(ZEROS, spec, run, notes::add)).isPresent();
 
         Files.writeString(run.resolve("start/config.json"), CONFIG);
-        assertThat(RunWrapper.find(ZEROS, spec, run, notes::add)).isPresent();
+        assertThat(RunSource.find(ZEROS, spec, run, notes::add)).isPresent();
         assertThat(notes).isEmpty();
     }
 
@@ -64,17 +64,17 @@ class RunWrapperTest {
         try (LocalHub server = new LocalHub()) {
             server.push("main", LocalHub.FIRST_COMMIT, Map.of("config.json", config, LocalHub.WEIGHTS, weights));
             HubSettings settings = server.settings(run.resolve("cache"));
-            assertThat(RunWrapper.find(ZEROS, spec, run, Hub.cacheOnly(settings), notes::add))
+            assertThat(RunSource.find(ZEROS, spec, run, Hub.cacheOnly(settings), notes::add))
                     .isEmpty();
-            assertThat(notes).contains(RunWrapper.NOT_FOUND);
+            assertThat(notes).contains(RunSource.NOT_FOUND);
             notes.clear();
 
-            assertThat(RunWrapper.find(ZEROS, spec, run, new Hub(settings, HubProgress.NONE), notes::add))
+            assertThat(RunSource.find(ZEROS, spec, run, new Hub(settings, HubProgress.NONE), notes::add))
                     .isPresent();
             assertThat(server.seen.stream().anyMatch(request -> request.path().endsWith(LocalHub.WEIGHTS)))
                     .isEqualTo(wrapped);
         }
-        assertThat(notes).doesNotContain(RunWrapper.NOT_FOUND);
+        assertThat(notes).doesNotContain(RunSource.NOT_FOUND);
     }
 
     @Test
@@ -84,7 +84,7 @@ class RunWrapperTest {
         Files.writeString(start.resolve("model.safetensors"), "damaged");
         List<String> notes = new ArrayList<>();
 
-        assertThat(RunWrapper.find(ZEROS, ModelConfigReader.read(TinyWrapper.TEXT, "text"), run, notes::add))
+        assertThat(RunSource.find(ZEROS, ModelConfigReader.read(TinyWrapper.TEXT, "text"), run, notes::add))
                 .isPresent();
         assertThat(notes).singleElement().asString().contains("damaged");
     }
