@@ -271,6 +271,19 @@ class ModelConventionsTest {
     }
 
     @Test
+    void aChainOfRunsKeepsTheKeysAndFilesOfItsFirstModel() throws IOException {
+        ObjectNode config = (ObjectNode) json(model, "config.json");
+        Files.writeString(model.resolve("config.json"), config.put("ignored", 7).toString());
+        Files.writeString(model.resolve("tokenizer.model.v3"), "pieces");
+
+        Path last = run("grpo", run("sft", model, "template: plain"), "template: plain");
+
+        Path out = export(last);
+        assertThat(json(out, "config.json").path("ignored").asInt()).isEqualTo(7);
+        assertThat(out.resolve("tokenizer.model.v3")).hasContent("pieces");
+    }
+
+    @Test
     void finetuneKeepsATrainedSystemMessage() throws IOException {
         Path run = run("sft", model, "system: You are Heron and you know the tides");
         Path rows = Files.write(

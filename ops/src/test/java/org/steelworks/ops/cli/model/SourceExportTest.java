@@ -12,6 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.core.digest.CanonicalJson;
@@ -20,6 +22,7 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.TinyLora;
 import org.steelworks.ops.testkit.TinyModel;
+import org.steelworks.text.tokens.Tokenizer;
 
 /** An export keeps the keys, tensor names and files of the folder that its model came from. */
 class SourceExportTest {
@@ -124,6 +127,31 @@ class SourceExportTest {
         Files.writeString(start.resolve("config.json"), "damaged");
         assertPublishedGate(export(run).resolve("model.safetensors"));
         assertThat(said).contains("only the keys that Steelworks knows");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, PreTrainedTokenizerFast", "true, LlamaTokenizer"})
+    void theTokenizerEqualsItsSourceWhateverItsClass(boolean addsBos, String exportedClass) throws IOException {
+        Path model = source(folder.resolve("model"));
+        Files.writeString(
+                model.resolve("tokenizer.json"),
+                """
+                {"version": "1.0", "normalizer": {"type": "Prepend", "prepend": "a"}, "added_tokens": [],
+                 "model": {"type": "BPE", "merges": [], "vocab": {"a": 0, "<s>": 1}}}""");
+        Files.delete(model.resolve("special_tokens_map.json"));
+        Files.writeString(
+                model.resolve("tokenizer_config.json"),
+                "{\"tokenizer_class\": \"LlamaTokenizer\", \"add_bos_token\": " + addsBos + "}");
+
+        Path out = export(model);
+
+        assertThat(out.resolve("tokenizer_config.json")).content().contains(exportedClass);
+        assertThat(said.contains("warning")).as(said).isEqualTo(addsBos);
+        try (Tokenizer before = Tokenizer.open(model);
+                Tokenizer after = Tokenizer.open(out)) {
+            assertThat(after.digest()).isEqualTo(before.digest());
+            assertThat(after.promptPrefix()).isEqualTo(before.promptPrefix());
+        }
     }
 
     @Test
