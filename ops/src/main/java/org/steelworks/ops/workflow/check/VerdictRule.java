@@ -139,7 +139,8 @@ record VerdictRule(List<Observation> observations, Rounding rounding, OptionalDo
                 .filter(seen -> !seen.prompt().differs()
                         && !(chatsDiffer && seen.isChat() && seen.prompt() == Observation.Prompt.UNKNOWN))
                 .toList();
-        Optional<Observation> broken = answered().filter(this::isBroken).findFirst();
+        Optional<Observation> broken =
+                answered().filter(this::isBroken).findFirst().or(this::mostlyBlank);
         if (broken.isPresent()) {
             findings.add(new Finding(
                     Finding.Cause.OVERFLOW,
@@ -177,6 +178,26 @@ record VerdictRule(List<Observation> observations, Rounding rounding, OptionalDo
                 && !choices.isEmpty()
                 && choices.get(0).kind() == Trace.Kind.TEXT
                 && choices.get(0).regret() > Math.max(BROKEN_REGRET, rounding.largeShift());
+    }
+
+    /**
+     * The repeated token may be white space or a special token, which leaves no text to follow. One such answer may
+     * come from a close choice, or from a call that was cut off.
+     */
+    private Optional<Observation> mostlyBlank() {
+        List<Observation> blank = answered()
+                .filter(seen -> !seen.served().answer().stopped()
+                        && isBlank(seen.served().answer())
+                        && !isBlank(seen.own()))
+                .toList();
+        return blank.stream()
+                .findFirst()
+                .filter(seen -> 2L * blank.size() > answered().count());
+    }
+
+    private static boolean isBlank(Answer answer) {
+        return (answer.reasoning() + answer.content()).isBlank()
+                && answer.calls().isEmpty();
     }
 
     private static List<Trace.Choice> textChoices(List<Observation> group) {
