@@ -102,6 +102,8 @@ def write(architecture: str, dtype: str) -> None:
     writer.add_chat_template("{{ messages }}")
     for name, values in sorted(tensors(llama).items()):
         stored = Type.F32 if values.ndim == 1 else Type.F16 if dtype == "Q8_0" and values.shape[1] % 32 else Type[dtype]
+        if stored == Type.F16 and "ffn_down" in name:
+            stored = Type.BF16
         writer.add_tensor(name, gguf.quantize(values, stored), raw_dtype=stored)
     writer.write_header_to_file()
     writer.write_kv_data_to_file()

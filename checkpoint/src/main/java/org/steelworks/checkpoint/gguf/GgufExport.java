@@ -14,12 +14,12 @@ import org.steelworks.checkpoint.store.Store;
  * or of one attention head, and encodes them on all cores.
  *
  * @param modelName the model's name in the file
- * @param metadata further texts for the header, by key
+ * @param metadata further values for the header, by key: each a text, an {@code Integer} or a {@code Double}
  */
 public record GgufExport(
         String modelName,
         ModelLicence licence,
-        Map<String, String> metadata,
+        Map<String, Object> metadata,
         GgufArchitecture architecture,
         GgufVocabulary vocabulary,
         GgufType type) {
@@ -30,7 +30,8 @@ public record GgufExport(
      * The result of an export.
      *
      * @param bitsPerWeight the mean over all tensors, with their scales and without the header
-     * @param f16FallbackCount the number of matrices stored in f16 because their row length is not a multiple of the block size
+     * @param f16FallbackCount the number of matrices stored in f16 or bf16 because their row length is not a multiple
+     *     of the block size
      */
     public record Report(long bytes, double bitsPerWeight, int f16FallbackCount) {}
 
@@ -72,7 +73,9 @@ public record GgufExport(
 
     private Report report(List<GgufTensor> tensors, long bytes) {
         long f16FallbackCount = tensors.stream()
-                .filter(tensor -> tensor.type() == TensorType.F16 && type != GgufType.F16)
+                .filter(tensor -> tensor.type() == TensorType.F16 || tensor.type() == TensorType.BF16)
+                .filter(tensor ->
+                        !type.matrixType().supportsRowLength(tensor.shape().extent(1)))
                 .count();
         double tensorBytes = tensors.stream().mapToDouble(GgufTensor::bytes).sum();
         long weights =
@@ -87,7 +90,7 @@ public record GgufExport(
         for (String key : List.of("license", "license_name", "license_link")) {
             licence.value(key).ifPresent(value -> header.putString("general." + key.replace('_', '.'), value));
         }
-        new TreeMap<>(metadata).forEach(header::putString);
+        new TreeMap<>(metadata).forEach(header::put);
         header.putUint32("general.file_type", type.fileCode());
         header.putUint32("general.quantization_version", QUANTIZATION_VERSION);
         architecture.writeMetadata(header);

@@ -27,6 +27,18 @@ final class GgufHeader {
         return Math.floorMod(-bytes, ALIGNMENT);
     }
 
+    /** Stores an {@code Integer} as int32, a {@code Double} as float32, and any other value as text. */
+    void put(String key, Object value) {
+        if (value instanceof Integer integer) {
+            key(key, INT32);
+            writeInt32(integer);
+        } else if (value instanceof Double number) {
+            putFloat(key, number);
+        } else {
+            putString(key, value.toString());
+        }
+    }
+
     void putUint32(String key, int value) {
         key(key, UINT32);
         writeInt32(value);

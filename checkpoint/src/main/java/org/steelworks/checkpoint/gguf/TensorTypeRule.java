@@ -2,7 +2,9 @@ package org.steelworks.checkpoint.gguf;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.steelworks.core.family.GgufMapping;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ModuleRole;
 
 /** Chooses the type of each tensor of a file. For {@code q4_k_m}, the choices are those of {@code llama-quantize}. */
 final class TensorTypeRule {
@@ -10,6 +12,14 @@ final class TensorTypeRule {
     /** llama.cpp takes some architectures with this many layers for a model of 70 billion parameters. */
     private static final int LAYERS_OF_70B = 80;
 
+    /**
+     * llama.cpp rounds the input of an f16 matrix to f16. These matrices get products of activations that no norm
+     * bounds, which exceed 65,504 in Granite 4.0 350M, for example.
+     */
+    private static final List<ModuleRole> UNBOUNDED_INPUT =
+            List.of(ModuleRole.DOWN, ModuleRole.CONV_OUT, ModuleRole.DELTA_OUT);
+
+    private final GgufMapping mapping;
     private final GgufType fileType;
     private final boolean is70b;
     private final String head;
@@ -20,6 +30,7 @@ final class TensorTypeRule {
 
     /** @param names the names of all tensors of the file, in the order of the layers */
     TensorTypeRule(GgufType fileType, GgufArchitecture architecture, List<String> names) {
+        this.mapping = architecture.mapping();
         this.fileType = fileType;
         this.is70b = is70b(architecture.name(), architecture.spec());
         this.head = names.contains("output.weight") ? "output.weight" : "token_embd.weight";
@@ -40,7 +51,7 @@ final class TensorTypeRule {
 
     /**
      * The type of a matrix. If its rows are not whole blocks of the preferred type, it gets a type with blocks of 32, or
-     * else f16.
+     * else f16. bf16 replaces f16 where the input could overflow.
      */
     TensorType ofMatrix(String name, long rows, long rowLength) {
         if (fileType == GgufType.Q4_K_M && rows == 1) {
@@ -49,7 +60,12 @@ final class TensorTypeRule {
         }
         TensorType preferred = fileType == GgufType.Q4_K_M ? mixed(name) : fileType.matrixType();
         TensorType type = preferred.supportsRowLength(rowLength) ? preferred : withSmallBlocks(preferred);
-        return type.supportsRowLength(rowLength) ? type : TensorType.F16;
+        if (type != TensorType.F16 && type.supportsRowLength(rowLength)) {
+            return type;
+        }
+        boolean mayOverflow =
+                UNBOUNDED_INPUT.stream().anyMatch(role -> name.endsWith("." + mapping.name(role) + ".weight"));
+        return mayOverflow ? TensorType.BF16 : TensorType.F16;
     }
 
     private TensorType mixed(String name) {

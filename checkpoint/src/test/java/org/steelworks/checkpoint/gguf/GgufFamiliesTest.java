@@ -36,7 +36,7 @@ class GgufFamiliesTest {
 
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Map<String, JsonNode> CASES = new LinkedHashMap<>();
-    private static final Map<String, Integer> TYPE_CODES = Map.of("F32", 0, "F16", 1, "Q8_0", 8);
+    private static final Map<String, Integer> TYPE_CODES = Map.of("F32", 0, "F16", 1, "Q8_0", 8, "BF16", 30);
 
     /** The converter's keys that do not change what llama.cpp computes, or that the export chooses differently. */
     private static final Map<String, String> OTHER_KEYS = Map.of(
@@ -142,6 +142,18 @@ class GgufFamiliesTest {
                     """)
     void shouldWriteWhatTheConverterLeavesOut(String name, String change, String key, String value) throws IOException {
         assertThat(export(name, change).metadata().get(key)).hasToString(value);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"granite4, ffn_down", "lfm2, ffn_down shortconv.out_proj", "qwen3.5, ffn_down ssm_out"})
+    void shouldNotStoreAMatrixAsF16IfItsInputCanOverflow(String name, String modules) throws IOException {
+        GgufExport.Report report = write(architecture(name, "{}"), GgufType.F16);
+
+        assertThat(report.f16FallbackCount()).isZero();
+        assertThat(GgufContents.read(folder.resolve("out")).tensors().entrySet().stream()
+                        .filter(tensor -> tensor.getValue().typeCode() == TYPE_CODES.get("BF16"))
+                        .map(tensor -> tensor.getKey().replaceAll("blk\\.\\d+\\.|\\.weight", "")))
+                .containsOnly(modules.split(" "));
     }
 
     @Test

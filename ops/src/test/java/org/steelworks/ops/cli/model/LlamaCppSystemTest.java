@@ -140,6 +140,32 @@ class LlamaCppSystemTest {
         assertCause(check(model, file, "--override-kv", "tokenizer.ggml.add_bos_token=bool:true"), "bos");
     }
 
+    @Test
+    void shouldComputeActivationsBeyondF16WhichOverflowInAFileOfOnlyThatType() throws IOException {
+        Path model = PrintableModel.write(folder.resolve("model"), PrintableModel.LLAMA, 1, 32_768);
+        Path narrow = folder.resolve("narrow.gguf");
+        LlamaServer.run("llama-quantize", export(model).toString(), narrow.toString(), "f16", "1");
+
+        assertPassed(check(model, export(model, "--dtype=f16")));
+        assertCause(check(model, narrow), "overflow");
+    }
+
+    @Test
+    void shouldServeTheModelsSamplingDefaults() throws IOException {
+        Path model = PrintableModel.write(folder.resolve("model"), PrintableModel.LLAMA, 1);
+        Files.writeString(
+                model.resolve("generation_config.json"),
+                "{\"do_sample\": true, \"temperature\": 0.5, \"top_k\": 7, \"top_p\": 0.75, \"min_p\": 0, \"repetition_penalty\": 1.25}");
+
+        try (LlamaServer server = LlamaServer.start(export(model))) {
+            assertPassed(CheckCommandTest.check(model, server.url()));
+            JsonNode defaults = server.get("/props").at("/default_generation_settings/params");
+            assertThat(Stream.of("temperature", "top_k", "top_p", "min_p", "repeat_penalty", "repeat_last_n")
+                            .map(key -> defaults.required(key).asDouble()))
+                    .containsExactly(0.5, 7.0, 0.75, 0.0, 1.25, 1024.0);
+        }
+    }
+
     /** This llama.cpp gives full attention to every sixth layer, whatever the file says. */
     @Test
     void shouldFailAPrunedModelWhoseLayersLlamaCppMistakes() throws IOException {

@@ -3,6 +3,7 @@ package org.steelworks.ops.cli.model;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import org.steelworks.core.io.ChildProcess;
 import org.steelworks.ops.cli.FreePort;
+import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.remote.http.HttpFailure;
 import org.steelworks.ops.remote.http.JsonHttp;
 
@@ -35,6 +37,16 @@ final class LlamaServer implements AutoCloseable {
                 throw new IOException(tools.stderrTail());
             }
             return folder + "/" + name;
+        }
+    }
+
+    /** Runs one of llama.cpp's programs to its end. */
+    static void run(String name, String... arguments) throws IOException {
+        ProcessBuilder command = new ProcessBuilder(program(name));
+        command.command().addAll(List.of(arguments));
+        try (ChildProcess child = ChildProcess.start(command)) {
+            child.stdout().readAllBytes();
+            assertThat(child.waitFor()).as(child.stderrTail()).isZero();
         }
     }
 
@@ -79,6 +91,10 @@ final class LlamaServer implements AutoCloseable {
         } catch (HttpFailure loading) {
             return false;
         }
+    }
+
+    JsonNode get(String path) throws IOException {
+        return Steel.JSON.readTree(URI.create(url + path).toURL());
     }
 
     String url() {

@@ -32,6 +32,11 @@ final class PrintableModel {
 
     /** @param keys the members of {@code config.json} that are not common to all these models */
     static Path write(Path folder, String keys, long seed) throws IOException {
+        return write(folder, keys, seed, 1);
+    }
+
+    /** @param mlpScale multiplies the values inside the MLP, and leaves its output as it is */
+    static Path write(Path folder, String keys, long seed, float mlpScale) throws IOException {
         ObjectNode config = (ObjectNode) Steel.JSON.readTree(
                 """
                 {"hidden_size": 64, "intermediate_size": 96, "num_attention_heads": 2, "num_key_value_heads": 1,
@@ -51,6 +56,12 @@ final class PrintableModel {
                     long id = (first + i) / spec.hiddenSize();
                     values.put(i, values.get(i) / (id > ' ' && id <= '~' ? 1 : 100));
                 }
+            }
+            float scale = parameter.name().contains("up_proj")
+                    ? mlpScale
+                    : parameter.name().contains("down_proj") ? 1 / mlpScale : 1;
+            for (int i = 0; i < values.limit(); i++) {
+                values.put(i, values.get(i) * scale);
             }
             out.position(out.limit());
         };

@@ -158,6 +158,25 @@ class GgufFilesTest {
     }
 
     @Test
+    void shouldStoreOnlyTheSamplingSettingsThatTheModelStates() throws IOException {
+        assertThat(GgufSampling.of(null).metadata(256)).isEmpty();
+        assertThat(GgufSampling.of(json("{'eos_token_id': 2, 'repetition_penalty': 1.0}"))
+                        .metadata(256))
+                .isEmpty();
+        assertThat(GgufSampling.of(json("{'do_sample': false, 'top_k': 5}")).metadata(256))
+                .isEqualTo(Map.of("general.sampling.temp", 0.0));
+        assertThat(GgufSampling.of(json("{'do_sample': true, 'top_k': 5, 'repetition_penalty': 1.1}"))
+                        .metadata(256))
+                .isEqualTo(Map.of(
+                        "general.sampling.top_k",
+                        5,
+                        "general.sampling.penalty_repeat",
+                        1.1,
+                        "general.sampling.penalty_last_n",
+                        256));
+    }
+
+    @Test
     void shouldLeaveTheSwitchOfATemplateThatThinksByDefault() throws IOException {
         String template = "{{ messages[0].reasoning_content }}{{ '<think></think>' if enable_thinking is false }}";
 

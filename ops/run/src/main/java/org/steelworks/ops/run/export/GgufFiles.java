@@ -1,7 +1,5 @@
 package org.steelworks.ops.run.export;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -12,6 +10,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -78,19 +77,19 @@ public record GgufFiles(Path file, Path modelfile, long bytes, double bitsPerWei
         }
         GgufTokenizer ggufTokenizer = GgufTokenizer.read(conventions.withTokenIds(model.spec()), conventions);
         List<String> notes = new ArrayList<>(ggufTokenizer.notes());
-        byte[] text = (modelfile(name, ggufTokenizer, conventions.forExport().generationConfig())
-                        + licenceCommands(licence, notes))
+        GgufSampling sampling = GgufSampling.of(conventions.forExport().generationConfig());
+        byte[] text = (modelfile(name, ggufTokenizer) + sampling.parameters() + licenceCommands(licence, notes))
                 .getBytes(StandardCharsets.UTF_8);
         Path modelfile = modelfilePath(file, text);
 
         Store store = new DirectoryStore(file.getParent());
         store.makeFolder("");
-        Map<String, String> metadata = trust.map(known -> Map.of(
-                        "steelworks.trust.state",
-                        known.state().key(),
-                        "steelworks.trust.description",
-                        TrustText.forExport(known)))
-                .orElse(Map.of());
+        Map<String, Object> metadata =
+                new HashMap<>(sampling.metadata(model.spec().maxPositions()));
+        trust.ifPresent(known -> {
+            metadata.put("steelworks.trust.state", known.state().key());
+            metadata.put("steelworks.trust.description", TrustText.forExport(known));
+        });
         String modelName = ggufTokenizer.stripping().modelName(title, notes::add);
         GgufExport.Report report = new GgufExport(
                         modelName, licence, metadata, architecture, ggufTokenizer.vocabulary(), type)
@@ -131,7 +130,7 @@ public record GgufFiles(Path file, Path modelfile, long bytes, double bitsPerWei
         return new FileAlreadyExistsException(file + ": already exists; give --out a new file name, or remove it");
     }
 
-    private static String modelfile(String name, GgufTokenizer ggufTokenizer, JsonNode generation) {
+    private static String modelfile(String name, GgufTokenizer ggufTokenizer) {
         GgufVocabulary vocabulary = ggufTokenizer.vocabulary();
         StringBuilder text = new StringBuilder("FROM \"./" + name + "\"\n");
         Optional<String> template =
@@ -141,19 +140,7 @@ public record GgufFiles(Path file, Path modelfile, long bytes, double bitsPerWei
         ggufTokenizer.stops().stream()
                 .filter(stop -> !UNQUOTABLE.matcher(stop).find())
                 .forEach(stop -> text.append("PARAMETER stop \"").append(stop).append("\"\n"));
-        JsonNode settings = generation == null ? JsonNodeFactory.instance.objectNode() : generation;
-        if (settings.path("do_sample").asBoolean(true)) {
-            for (String key : List.of("temperature", "top_k", "top_p", "min_p")) {
-                if (settings.path(key).isNumber()) {
-                    text.append("PARAMETER " + key + " " + settings.get(key) + "\n");
-                }
-            }
-        } else {
-            text.append("PARAMETER temperature 0\n");
-        }
-        // Always set repeat_penalty, because Ollama's default would otherwise change the model's output.
-        return text + "PARAMETER repeat_penalty "
-                + settings.path("repetition_penalty").asDouble(1) + "\n";
+        return text.toString();
     }
 
     /**
@@ -185,8 +172,9 @@ public record GgufFiles(Path file, Path modelfile, long bytes, double bitsPerWei
         List<String> notes = new ArrayList<>();
         GgufVocabulary vocabulary = ggufTokenizer.vocabulary();
         if (report.f16FallbackCount() > 0) {
-            notes.add("quantization needs rows whose length is a multiple of 32; matrices stored as f16 instead: "
-                    + report.f16FallbackCount());
+            notes.add(
+                    "quantization needs rows whose length is a multiple of 32; matrices stored as f16 or bf16 instead: "
+                            + report.f16FallbackCount());
         }
         notes.addAll(architecture.notes());
         if (!vocabulary.omittedEosTokenIds().isEmpty()) {
