@@ -27,6 +27,11 @@ import org.steelworks.ops.cli.Steel;
 @Timeout(600)
 class LlamaQuantizeSystemTest {
 
+    private static final int F16 = 1;
+    private static final int BF16 = 30;
+    /** Where llama-quantize falls back to f16 for these matrices, the export writes bf16, which cannot overflow. */
+    private static final String UNBOUNDED_INPUT = ".*\\.(ffn_down|shortconv\\.out_proj|ssm_out)\\.weight";
+
     @TempDir
     private Path folder;
 
@@ -50,6 +55,7 @@ class LlamaQuantizeSystemTest {
                 "'model_type': 'llama', 'num_hidden_layers': 80, 'num_key_value_heads': 2",
                 "'model_type': 'qwen2', 'num_hidden_layers': 80, 'num_key_value_heads': 2",
                 "'model_type': 'llama', 'num_hidden_layers': 79",
+                "'model_type': 'llama', 'head_dim': 20",
                 "'model_type': 'llama', 'num_hidden_layers': 8, 'num_attention_heads': 8",
                 "'model_type': 'qwen3_5_text', 'num_hidden_layers': 4, 'head_dim': 32, 'linear_num_key_heads': 1,"
                         + " 'linear_num_value_heads': 1, 'linear_key_head_dim': 256, 'linear_value_head_dim': 256"
@@ -107,6 +113,12 @@ class LlamaQuantizeSystemTest {
                 .containsEntry("general.file_type", expected.metadata().get("general.file_type"));
         assertThat(actual.tensors()).hasSameSizeAs(expected.tensors());
         expected.tensors().forEach((name, tensor) -> {
+            if (tensor.typeCode() == F16 && name.matches(UNBOUNDED_INPUT)) {
+                assertThat(actual.tensors().get(name).typeCode())
+                        .as("%s of %s", name, keys)
+                        .isEqualTo(BF16);
+                return;
+            }
             assertThat(actual.tensors().get(name).typeCode())
                     .as("%s of %s", name, keys)
                     .isEqualTo(tensor.typeCode());
