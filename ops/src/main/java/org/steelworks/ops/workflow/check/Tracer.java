@@ -169,7 +169,7 @@ final class Tracer {
     }
 
     /** Returns the allowed token with the largest logit, or -1. */
-    private static int argmax(float[] logits, IntPredicate allowed) {
+    static int argmax(float[] logits, IntPredicate allowed) {
         int best = -1;
         for (int id = 0; id < logits.length; id++) {
             if ((best < 0 || logits[id] > logits[best]) && allowed.test(id)) {

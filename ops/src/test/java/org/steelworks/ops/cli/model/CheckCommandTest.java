@@ -50,9 +50,12 @@ class CheckCommandTest {
                     + "{% if add_generation_prompt %}assistant:{% endif %}";
 
     @TempDir
+    @SuppressWarnings("NonFinalStaticField")
     private static Path folder;
 
+    @SuppressWarnings("NonFinalStaticField")
     private static Serving serving;
+
     private HttpServer proxy;
     private final List<String> keys = new CopyOnWriteArrayList<>();
 

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.checkpoint.gguf.GgufContents;
@@ -75,6 +76,25 @@ class LlamaQuantizeSystemTest {
                 .allSatisfy(
                         answer -> assertThat(answer.path("content").asText()).isNotEmpty())
                 .isEqualTo(answers(model, quantize(export(model, "f32"))));
+    }
+
+    /** Many tokens of a random model are about equally likely, so 4 bits change many of its choices. */
+    @ParameterizedTest
+    @CsvSource({"64, 2, false", "256, 2, true", "256, 8, false"})
+    void shouldPassTheCheckOfItsOwnModelOnly(int width, int layers, boolean tied) throws Exception {
+        String keys = resized(PrintableModel.LLAMA, width, 256, layers, tied) + ", \"initializer_range\": "
+                + 1.6 / Math.sqrt(width);
+        Path model = write(keys);
+        Path other = PrintableModel.write(folder.resolve("other"), keys, 99);
+
+        try (LlamaServer server = LlamaServer.start(export(model, "q4_k_m"))) {
+            assertThat(CheckCommandTest.check(model, server.url()).path("causes"))
+                    .isEmpty();
+            assertThat(CheckCommandTest.check(other, server.url())
+                            .path("causes")
+                            .findValuesAsText("cause"))
+                    .containsExactly("weights");
+        }
     }
 
     private static List<JsonNode> answers(Path model, Path file) throws IOException {
