@@ -49,18 +49,15 @@ class CheckCommandTest {
                     + "{% for c in m.tool_calls %}<call>{{ c.function | tojson }}</call>{% endfor %}<|im_end|>{% endfor %}"
                     + "{% if add_generation_prompt %}assistant:{% endif %}";
 
-    @TempDir
-    @SuppressWarnings("NonFinalStaticField")
     private static Path folder;
-
-    @SuppressWarnings("NonFinalStaticField")
     private static Serving serving;
 
     private HttpServer proxy;
     private final List<String> keys = new CopyOnWriteArrayList<>();
 
     @BeforeAll
-    static void serve() throws IOException {
+    static void serve(@TempDir Path shared) throws IOException {
+        folder = shared;
         Path model = PrintableModel.write(folder.resolve("random"), PrintableModel.LLAMA, 1);
         String template = "chat_template.jinja";
         List<Path> models = List.of(

@@ -59,7 +59,9 @@ class ErrorReferenceTest {
         page.row("0", "Success");
         page.row(Integer.toString(CommandFailure.FAILED), "The command failed");
         page.row(Integer.toString(CommandFailure.USAGE), "Invalid arguments or recipe");
-        page.row(Integer.toString(CommandFailure.UNREACHABLE), "The cluster is unreachable");
+        page.row(
+                Integer.toString(CommandFailure.UNREACHABLE),
+                "The cluster, or the server of `steel check`, is unreachable");
         page.row(Integer.toString(CommandFailure.NOT_FOUND), "Not found");
         page.row(Integer.toString(CommandFailure.UNAUTHORISED), "Not authorized");
         page.row("130, 143", "Interrupted by Ctrl-C or SIGTERM");
