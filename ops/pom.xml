@@ -22,6 +22,7 @@
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
     <dependency><groupId>org.steelworks</groupId><artifactId>cluster-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>org.steelworks</groupId><artifactId>text</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>org.steelworks</groupId><artifactId>checkpoint</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>org.steelworks</groupId><artifactId>run</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>org.steelworks</groupId><artifactId>node</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>org.steelworks</groupId><artifactId>serve</artifactId><type>test-jar</type><scope>test</scope></dependency>
