@@ -100,6 +100,7 @@
       <dependency><groupId>org.steelworks</groupId><artifactId>cluster-core</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>text</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>text</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+      <dependency><groupId>org.steelworks</groupId><artifactId>checkpoint</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>data-actors</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>gpu-actors</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>checkpoint</artifactId><version>${project.version}</version></dependency>
