@@ -40,7 +40,6 @@ final class CommandGroups {
               serve       Serve models with an OpenAI-compatible API and a chat page
               eval        Score a model on benchmarks or on your own examples
               export      Write a Hugging Face folder or a GGUF file
-              check       Check that llama.cpp, Ollama or vLLM runs your model
 
             Clusters
               up          Start a cluster on this machine, with a dashboard

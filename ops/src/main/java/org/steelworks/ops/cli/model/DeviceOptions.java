@@ -27,7 +27,7 @@ final class DeviceOptions {
             names = "--threads",
             paramLabel = "T",
             description =
-                    "Number of compute threads. For chat, generate, sample and serve on the CPU decoder, the default"
+                    "Number of compute threads. For chat, check, generate, sample and serve on the CPU decoder, the default"
                             + " is the number of CPU cores, up to " + MAX_DEFAULT_THREADS + ". Otherwise it is 1.")
     private Integer threads;
 
