@@ -78,6 +78,13 @@ class CudaFinetuneSystemTest {
 
         assertThat(folder.resolve("gpu/recipe.yaml")).content().contains("base: nf4", "reduce_dtype: bf16");
         assertThat(losses("gpu")).hasSize(12).containsExactly(losses("cpu"), within(TOLERANCE));
+
+        assertThat(finetune(0, folder.resolve("gpu/model"), "again", "--qlora", "--set=train.steps=2"))
+                .doesNotContain("quantizing");
+        JsonNode first = JSON.readTree(folder.resolve("gpu/summary.json").toFile());
+        JsonNode second = JSON.readTree(folder.resolve("again/summary.json").toFile());
+        assertThat(second.path("loss_before").asDouble())
+                .isCloseTo(first.path("loss_after").asDouble(), within(TOLERANCE));
     }
 
     @Test
