@@ -12,6 +12,7 @@ import org.steelworks.eval.source.CustomExamples;
 import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.eval.task.reward.ExactMatch;
 import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.ToolCall;
 
 /** The result of a {@link ServerCheck}, as text and as JSON. */
 public final class CheckReport {
@@ -69,11 +70,12 @@ public final class CheckReport {
             return "refused";
         }
         Trace trace = seen.trace();
-        String calls = seen.served().answer().calls().isEmpty()
-                ? ""
-                : seen.served().answer().calls().equals(seen.own().calls()) ? "the same call, " : "another call, ";
-        return calls + (trace.choices().size() - trace.changed()) + " of "
-                + trace.choices().size() + " tokens agree" + (seen.prompt().differs() ? ", another prompt" : "");
+        List<ToolCall> calls = seen.served().answer().calls();
+        String agreement = calls.isEmpty()
+                ? (trace.choices().size() - trace.changed()) + " of "
+                        + trace.choices().size() + " tokens agree"
+                : calls.equals(seen.own().calls()) ? "the same call" : "another call";
+        return agreement + (seen.prompt().differs() ? ", another prompt" : "");
     }
 
     private List<Observation> rows() {

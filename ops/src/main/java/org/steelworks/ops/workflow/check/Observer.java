@@ -236,19 +236,21 @@ final class Observer {
         return Excerpt.of(new String(text, from, Math.min(text.length - from, 3 * CONTEXT_CHARACTERS)));
     }
 
-    /** All of these requests find their prompt in the server's cache, so their rounding is equal. */
     private Set<Observation.Setting> sampling(Probe probe, Answer first) throws IOException {
         GenerationDefaults defaults = model.conventions().exportedSampling();
         Set<Observation.Setting> found = EnumSet.noneOf(Observation.Setting.class);
-        Answer again = server.greedy(probe, 1).answer();
-        if (!again.equals(first) && !again.equals(server.greedy(probe, 1).answer())) {
-            return Set.of(Observation.Setting.VARIES);
-        }
         Answer byDefault = server.withDefaultPenalties(probe).answer();
-        if (!byDefault.equals(again) && !byDefault.equals(first)) {
-            if (defaults.repetitionPenalty() == 1
-                    || !byDefault.equals(
-                            server.greedy(probe, defaults.repetitionPenalty()).answer())) {
+        if (!byDefault.equals(first)) {
+            // Only the first request missed the server's cache, so its rounding may have differed from that of the
+            // others.
+            Answer again = server.greedy(probe, 1).answer();
+            if (!again.equals(first) && !again.equals(server.greedy(probe, 1).answer())) {
+                return Set.of(Observation.Setting.VARIES);
+            }
+            double penalty = defaults.repetitionPenalty();
+            if (!byDefault.equals(again)
+                    && (penalty == 1
+                            || !byDefault.equals(server.greedy(probe, penalty).answer()))) {
                 found.add(Observation.Setting.DEFAULT_PENALTY);
             }
         }

@@ -73,9 +73,10 @@ public record ServerCheck(
         List<Probe> probes = new ArrayList<>();
         // A server invents a template for a model that has none.
         if (model.conventions().template().isPresent()) {
-            probes.addAll(Probe.chats(
-                    !model.chat().toolCallFormats().isEmpty(),
-                    model.spec().attention().window()));
+            // Steelworks can also present tools with a template that lacks them, but other servers do not.
+            boolean hasTools = model.chat().referencesVariable("tools")
+                    && !model.chat().toolCallFormats().isEmpty();
+            probes.addAll(Probe.chats(hasTools, model.spec().attention().window()));
         }
         probes.addAll(Probe.texts());
         for (CustomExamples.Question row : rows) {

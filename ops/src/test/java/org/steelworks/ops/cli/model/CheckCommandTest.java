@@ -186,6 +186,8 @@ class CheckCommandTest {
         assertThat(report.findValuesAsText("changed_tokens"))
                 .hasSizeGreaterThan(5)
                 .containsOnly("0");
+        assertThat(report.path("requests").findValuesAsText("name").contains("tool call"))
+                .isEqualTo(name.equals("calls"));
         assertThat(report.path("requests").findValuesAsText("name").contains("get_weather"))
                 .isEqualTo(name.equals("calls"));
     }
