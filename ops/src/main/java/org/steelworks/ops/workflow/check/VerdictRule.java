@@ -158,7 +158,8 @@ record VerdictRule(List<Observation> observations, Rounding rounding, OptionalDo
                 .filter(this::exceedsRounding)
                 .findFirst();
         if (wrong.isPresent()) {
-            findings.add(otherChoices(wrong.get(), texts, chats));
+            // Another model often has another template too.
+            findings.add(0, otherChoices(wrong.get(), texts, chats));
             return;
         }
         stops(comparable, findings);

@@ -33,6 +33,7 @@ import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.cli.finetune.FinetuneCommand;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.node.wiring.LocalNode;
@@ -143,6 +144,11 @@ class FinetuneOptionsSystemTest {
         if (node == null) {
             node = LocalNode.start(
                     new LocalNode.Options(clusterFolder.resolve("node"), 1, 1, 0, Map.of("steel.node.name", NODE)));
+            // A node can be drained only after its workers have registered.
+            await().atMost(PATIENCE).until(() -> !Steel.JSON
+                    .readTree(admin("status", "--json"))
+                    .path("workers")
+                    .isEmpty());
         }
         // Only an administrator may name any reward program. The other roles have to upload their files.
         Path token = data.kind == RunKind.GRPO
