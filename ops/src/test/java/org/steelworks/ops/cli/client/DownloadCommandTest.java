@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.checkpoint.huggingface.MergedAdapterFile;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelImport;
@@ -39,10 +40,13 @@ import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.FaultyRelay;
 import org.steelworks.ops.cli.FaultyRelay.Fault;
+import org.steelworks.ops.cli.Steel;
+import org.steelworks.ops.cli.TinyLora;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.node.http.RunningServer;
 import org.steelworks.ops.run.files.AuditFile;
@@ -128,6 +132,19 @@ class DownloadCommandTest {
         writeWideModel(run.dir().resolve("model"));
         TinyModel.writeCheckpoints(run.dir(), steps);
         return run;
+    }
+
+    @Test
+    void shouldIncludeTheMergedAdaptersOfAQloraRun() throws Exception {
+        RunRequest run = submit(RunningServer.RECIPE);
+        TinyLora.writeRun(run.dir(), TinyModel.write(run.dir().resolve("start")), 1, LoraSpec.BaseFormat.NF4);
+        Path exported = clientDir.resolve("exported");
+        Steel.ok("export", run.dir(), "--out", exported);
+
+        assertThat(download(run).exitCode()).isZero();
+
+        assertThat(out.resolve(MergedAdapterFile.FILE))
+                .hasSameBinaryContentAs(exported.resolve(MergedAdapterFile.FILE));
     }
 
     @Test

@@ -15,6 +15,7 @@ import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.StatePart;
 import org.steelworks.checkpoint.huggingface.ExportFile;
 import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
+import org.steelworks.checkpoint.huggingface.MergedAdapterFile;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.SourceFolder;
@@ -141,7 +142,9 @@ record ModelFiles(String title, DType dtype, Long wantedStep, Map<String, String
                     .ifPresent(note -> contents.note(archiveDir + ": " + note));
         }
         for (ExportFile file : files) {
-            contents.add(archiveDir, file, file.name().endsWith(".safetensors") ? identity : digest(file));
+            boolean hasWeights =
+                    file.name().endsWith(".safetensors") || file.name().equals(MergedAdapterFile.FILE);
+            contents.add(archiveDir, file, hasWeights ? identity : digest(file));
         }
     }
 
