@@ -26,6 +26,21 @@ public interface WeightSource extends MergedAdapter.Reader {
         return Optional.empty();
     }
 
+    /** Returns this model with a reader that wraps {@link #read}. Unlike that reader alone, it keeps the merged adapters. */
+    default WeightSource readingWith(WeightSource reader) {
+        return new WeightSource() {
+            @Override
+            public void read(Parameter parameter, long first, ByteBuffer out) throws IOException {
+                reader.read(parameter, first, out);
+            }
+
+            @Override
+            public Optional<MergedAdapter> mergedAdapter(Parameter matrix) throws IOException {
+                return WeightSource.this.mergedAdapter(matrix);
+            }
+        };
+    }
+
     /** Like {@link #read}, but rounds to bf16. Uses a bounded amount of memory. */
     default void readBf16(Parameter parameter, long first, ByteBuffer out) throws IOException {
         int chunkElements = Math.min(1 << 18, out.remaining() / Short.BYTES);

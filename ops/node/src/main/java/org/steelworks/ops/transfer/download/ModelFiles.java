@@ -120,13 +120,13 @@ record ModelFiles(String title, DType dtype, Long wantedStep, Map<String, String
                 tokenizer,
                 ExportDetails.card(title, licence, Optional.of(trust), model, run.root(), List.of(run.root())));
         String identity = identity(checkpoint);
-        WeightSource weights = (parameter, first, out) -> {
+        WeightSource weights = model.source().readingWith((parameter, first, out) -> {
             try {
                 model.source().read(parameter, first, out);
             } catch (FormatException e) {
                 throw new DamagedCheckpoints.Damage(identity, e);
             }
-        };
+        });
 
         Optional<SourceFolder> source = RunSource.find(
                 model.source(),

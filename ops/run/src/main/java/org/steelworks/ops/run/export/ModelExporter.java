@@ -1,7 +1,6 @@
 package org.steelworks.ops.run.export;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -18,8 +17,6 @@ import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.SourceFolder;
 import org.steelworks.checkpoint.huggingface.TokenizerFiles;
 import org.steelworks.checkpoint.huggingface.WeightSource;
-import org.steelworks.core.model.MergedAdapter;
-import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
@@ -145,20 +142,12 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, ModelEdi
     private WeightSource counted(ModelFolder model, int passes) {
         long total = passes * ParameterTable.of(model.spec()).elements();
         AtomicLong done = new AtomicLong();
-        return new WeightSource() {
-            @Override
-            public void read(Parameter parameter, long first, ByteBuffer out) throws IOException {
-                int count = out.remaining() / Float.BYTES;
-                model.source().read(parameter, first, out);
-                // a GGUF file may hold a tied embedding twice
-                log.onProgress(Math.min(done.addAndGet(count), total), total);
-            }
-
-            @Override
-            public Optional<MergedAdapter> mergedAdapter(Parameter matrix) throws IOException {
-                return model.source().mergedAdapter(matrix);
-            }
-        };
+        return model.source().readingWith((parameter, first, out) -> {
+            int count = out.remaining() / Float.BYTES;
+            model.source().read(parameter, first, out);
+            // a GGUF file may hold a tied embedding twice
+            log.onProgress(Math.min(done.addAndGet(count), total), total);
+        });
     }
 
     private AdaptedModel adapterOf(ModelFolder model) {
