@@ -3,11 +3,14 @@ package org.steelworks.gpu.worker;
 import com.sun.jna.Function;
 import com.sun.jna.Structure;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import javax.management.JMException;
+import javax.management.ObjectName;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.FeedForwardKind;
@@ -68,11 +71,33 @@ final class LongRun {
                 for (int i = 0; step > lastNormalStep && i < interval; i++) {
                     leak.add(AlignedBuffers.allocate(leakBytes));
                 }
+                if (step == warmUp / 2) {
+                    stopCompiling();
+                }
                 if (step > warmUp) {
                     System.out.println(step + " " + residentBytes() + " " + allocatedBytes());
                 }
             }
             run.runToEnd();
+        }
+    }
+
+    /**
+     * A compilation takes up to 2 MB from the allocator, and the JVM returns them seconds later. That would look like a
+     * leak, or hide one.
+     */
+    private static void stopCompiling() throws IOException, JMException {
+        Path directives = Files.writeString(
+                Files.createTempFile("directives", ".json"), "{\"match\": \"*.*\", \"Exclude\": true}");
+        try {
+            ManagementFactory.getPlatformMBeanServer()
+                    .invoke(
+                            new ObjectName("com.sun.management:type=DiagnosticCommand"),
+                            "compilerDirectivesAdd",
+                            new Object[] {new String[] {directives.toString()}},
+                            new String[] {String[].class.getName()});
+        } finally {
+            Files.delete(directives);
         }
     }
 

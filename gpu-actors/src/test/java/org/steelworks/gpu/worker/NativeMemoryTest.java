@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Checks that native memory does not grow with the number of steps. After a warm-up, a child process samples its
  * anonymous resident memory and its allocated bytes every twenty steps. The test uses their least-squares slopes,
- * because JIT compilation makes single readings noisy.
+ * because each garbage collection frees about 400 KB.
  *
  * <p>The heap is fixed and pre-touched, so only native memory can grow. Resident memory alone would miss a small leak,
  * which first fills the allocator's free space.
@@ -37,7 +37,7 @@ class NativeMemoryTest {
     private static final int WARM_UP = 1_000;
     private static final int STEPS = 2_000;
     /** The number of final steps that leak on purpose. */
-    private static final int LEAKING_STEPS = 500;
+    private static final int LEAKING_STEPS = 1_000;
 
     private static final int RESIDENT_COLUMN = 1;
     private static final int ALLOCATED_COLUMN = 2;
@@ -62,7 +62,6 @@ class NativeMemoryTest {
         assertThat(slope(normal, ALLOCATED_COLUMN)).isLessThan(MAX_SLOPE);
     }
 
-    /** The leak starts long after JIT compilation has settled, since the compiler's memory would hide it. */
     @Test
     void shouldDetectALeakOfFourKilobytesPerStep() {
         assertThat(slope(readings.subList(STEPS / INTERVAL, readings.size()), ALLOCATED_COLUMN))
