@@ -41,9 +41,16 @@ public record ServerCheck(
             List<Probe> probes = probes(model);
             for (int i = 0; i < probes.size(); i++) {
                 progress.accept("checking request " + (i + 1) + " of " + probes.size());
-                Optional<Observation> seen = observer.observe(probes.get(i));
-                seen.ifPresent(observations::add);
-                skippedRows += seen.isEmpty() && probes.get(i).row().isPresent() ? 1 : 0;
+                Probe probe = probes.get(i);
+                Optional<Observation> seen = observer.observe(probe);
+                if (seen.isPresent()) {
+                    observations.add(seen.get());
+                } else if (probe.row().isPresent()) {
+                    skippedRows++;
+                } else {
+                    notes.accept("warning: the request \"" + probe.name()
+                            + "\" does not fit the model's context or chat template, and is left out");
+                }
             }
         }
         if (observations.isEmpty()) {

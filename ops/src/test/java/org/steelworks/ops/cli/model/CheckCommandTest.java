@@ -66,6 +66,12 @@ class CheckCommandTest {
                 PrintableModel.variant(model, "template", template, "Chat:" + PrintableModel.CHAT_ML),
                 PrintableModel.variant(
                         model, "renamed", template, PrintableModel.CHAT_ML.replace("assistant", "companion")),
+                PrintableModel.variant(
+                        model,
+                        "strict",
+                        template,
+                        "{{ raise_exception('no system role') if messages[0].role == 'system' }}"
+                                + PrintableModel.CHAT_ML),
                 PrintableModel.variant(model, "closed", template, SWITCH),
                 PrintableModel.variant(model, "open", template, "{% set enable_thinking = true %}" + SWITCH),
                 PrintableModel.variant(model, "penalty", "generation_config.json", "{\"repetition_penalty\": 1.3}"),
@@ -122,6 +128,15 @@ class CheckCommandTest {
         JsonNode report = Steel.JSON.readTree(run.out());
         assertThat(run.exitCode()).isEqualTo(report.path("causes").isEmpty() ? 0 : 1);
         return report;
+    }
+
+    @Test
+    void shouldNameABuiltInChatThatTheModelsTemplateRefuses() throws IOException {
+        CliRun run = CliRun.of(
+                "check", folder.resolve("strict"), "--server", served(), "--threads=1", "--served-model", "strict");
+
+        assertThat(run.exitCode()).as(run.out() + run.err()).isZero();
+        assertThat(run.err()).contains("the request \"system message\" does not fit");
     }
 
     private static void assertCauses(String model, String url, String name, String... causes) throws IOException {
