@@ -14,7 +14,7 @@ final class QuantizationRule {
     /** The relative root mean square error of NF4 on normally distributed weights. */
     private static final double USUAL_ERROR = 0.092;
 
-    /** The largest ordinary change of the loss at that error. SmolLM2-135M, which is sensitive, changes by up to 0.3. */
+    /** The largest ordinary change of the loss at that error. SmolLM2-135M, which is sensitive, changes by about 0.25. */
     private static final double USUAL_COST = 0.5;
 
     /** Rounding to bf16 can change the loss by about half of this. */
