@@ -15,7 +15,7 @@ public final class JobsLocation {
         return nodeDir.resolve(FactFolder.NAME).resolve("jobs-dir");
     }
 
-    static Optional<Path> of(Path nodeDir) throws IOException {
+    public static Optional<Path> of(Path nodeDir) throws IOException {
         return Files.exists(file(nodeDir)) ? Optional.of(Path.of(Files.readString(file(nodeDir)))) : Optional.empty();
     }
 

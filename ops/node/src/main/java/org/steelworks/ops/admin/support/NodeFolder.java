@@ -4,11 +4,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Locates the journal, logs and jobs within a user-supplied node folder. */
-final class NodeFolder {
+public final class NodeFolder {
     private NodeFolder() {}
 
     /** The subfolder {@code state} for a node that was started with {@code --join}, else the folder itself. */
-    static Path state(Path node) {
+    public static Path state(Path node) {
         Path state = node.resolve("state");
         return Files.isRegularFile(node.resolve("node.conf")) && Files.isDirectory(state) ? state : node;
     }

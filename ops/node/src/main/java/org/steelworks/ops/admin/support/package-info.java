@@ -1,2 +1,2 @@
-/** Support bundles for bug reports, and backups of a node's folder. */
+/** Support bundles for bug reports, and the layout of a node's folder. */
 package org.steelworks.ops.admin.support;

@@ -1,4 +1,4 @@
-package org.steelworks.ops.admin.support;
+package org.steelworks.ops.admin.backup;
 
 import java.io.BufferedOutputStream;
 import java.io.File;
@@ -26,9 +26,12 @@ import java.util.zip.CheckedInputStream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import java.util.zip.ZipOutputStream;
+import org.jspecify.annotations.Nullable;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.witness.Fact;
 import org.steelworks.core.witness.FactFolder;
+import org.steelworks.ops.admin.support.JobsLocation;
+import org.steelworks.ops.admin.support.NodeFolder;
 
 /**
  * Backs up a control node into one file: its folder, and its folder of jobs. The node may be running. The backup needs no
@@ -103,7 +106,8 @@ public final class NodeBackup {
     }
 
     /** @param journal the locked H2 file of a stopped node, or null. The file of a running node cannot be copied */
-    private static void pack(Path root, FileChannel journal, Path staging, Progress progress) throws IOException {
+    private static void pack(Path root, @Nullable FileChannel journal, Path staging, Progress progress)
+            throws IOException {
         Path state = NodeFolder.state(root);
         Optional<Path> jobs = JobsLocation.of(state).filter(Files::isDirectory).filter(dir -> !isInside(dir, root));
         long total = size(root) + (jobs.isPresent() ? size(jobs.get()) : 0);

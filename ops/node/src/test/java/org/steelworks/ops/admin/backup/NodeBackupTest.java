@@ -1,4 +1,4 @@
-package org.steelworks.ops.admin.support;
+package org.steelworks.ops.admin.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -14,6 +14,7 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.core.witness.Fact;
 import org.steelworks.core.witness.FactFolder;
 import org.steelworks.core.witness.JournalMark;
+import org.steelworks.ops.admin.support.JobsLocation;
 
 class NodeBackupTest {
     @TempDir

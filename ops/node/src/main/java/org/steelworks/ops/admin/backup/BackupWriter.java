@@ -1,4 +1,4 @@
-package org.steelworks.ops.admin.support;
+package org.steelworks.ops.admin.backup;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
