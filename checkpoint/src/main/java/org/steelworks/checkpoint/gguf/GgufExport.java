@@ -41,11 +41,11 @@ public record GgufExport(
      * @throws FormatException if the type cannot represent a weight
      */
     public Report write(WeightSource weights, Store store, String name) throws IOException {
-        return write(weights, store, name, Runtime.getRuntime().availableProcessors());
+        return write(weights, store, name, Runtime.getRuntime().availableProcessors(), GgufTensors.CHUNK_ELEMENTS);
     }
 
-    Report write(WeightSource weights, Store store, String name, int cores) throws IOException {
-        List<GgufTensor> tensors = GgufTensors.of(architecture, weights, type);
+    Report write(WeightSource weights, Store store, String name, int cores, int chunkElements) throws IOException {
+        List<GgufTensor> tensors = GgufTensors.of(architecture, weights, type, chunkElements);
         String temporary = name + ".tmp";
         try {
             long bytes = write(tensors, store, temporary, cores);

@@ -20,26 +20,28 @@ import org.steelworks.core.tensor.Shape;
 /** Gives a model's parameters their GGUF names, types, order and values. Weights are read only when a tensor is read. */
 final class GgufTensors {
 
-    private static final int CHUNK_ELEMENTS = 1 << 18;
+    static final int CHUNK_ELEMENTS = 1 << 18;
     private static final String WEIGHT = ".weight";
 
     private final ModelSpec spec;
     private final GgufMapping mapping;
     private final ParameterTable table;
     private final WeightSource weights;
+    private final int chunkElements;
     private final Set<String> matrices = new HashSet<>();
     private final List<GgufTensor> tensors = new ArrayList<>();
 
-    private GgufTensors(GgufArchitecture architecture, WeightSource weights) {
+    private GgufTensors(GgufArchitecture architecture, WeightSource weights, int chunkElements) {
         this.spec = architecture.spec();
         this.mapping = architecture.mapping();
         this.table = ParameterTable.of(spec);
         this.weights = weights;
+        this.chunkElements = chunkElements;
     }
 
     /** Returns the tensors, sorted by name. Vectors and convolutions stay in f32. */
-    static List<GgufTensor> of(GgufArchitecture architecture, WeightSource weights, GgufType type) {
-        GgufTensors all = new GgufTensors(architecture, weights);
+    static List<GgufTensor> of(GgufArchitecture architecture, WeightSource weights, GgufType type, int chunkElements) {
+        GgufTensors all = new GgufTensors(architecture, weights, chunkElements);
         all.addParameters();
         architecture.rope().divisors().forEach(all::addConstants);
         all.chooseTypes(architecture, type);
@@ -163,7 +165,7 @@ final class GgufTensors {
                 name,
                 rank == 1 ? Shape.of(rows) : Shape.of(rows, rowLength),
                 TensorType.F32,
-                Math.max(1, CHUNK_ELEMENTS / rowLength) * rowLength,
+                Math.max(1, chunkElements / rowLength) * rowLength,
                 (first, out) -> weights.read(parameter, firstRow * rowLength + first, out));
     }
 }

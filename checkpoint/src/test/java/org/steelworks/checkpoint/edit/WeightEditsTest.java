@@ -10,17 +10,20 @@ import java.nio.ByteOrder;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.LongToDoubleFunction;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.checkpoint.testkit.RandomWeights;
 import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.family.ConfigEditRule;
 import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 
 class WeightEditsTest {
@@ -134,11 +137,14 @@ class WeightEditsTest {
         // In fp32, the first sum would lose the index.
         WeightSource mean = new MeanWeights(
                 List.of(source(index -> 0x1p40), source(index -> 3.0 * index), source(index -> -0x1p40)));
-        int count = (1 << 18) + 3;
+        int count = (3 << 18) + 3;
 
         float[] values = read(mean, model("'model_type': 'llama'"), EMBEDDING, 7, count);
 
-        assertThat(values).startsWith(7, 8).endsWith(count + 5, count + 6);
+        assertThat(IntStream.range(0, count)
+                        .filter(index -> (int) values[index] != 7 + index)
+                        .findFirst())
+                .isEmpty();
     }
 
     @Test
@@ -163,5 +169,25 @@ class WeightEditsTest {
                 model("'model_type': 'gemma3_text'"), source(index -> index), 7, List.of(new int[] {1}));
 
         assertThat(read(rows, rows.spec(), EMBEDDING, 23, 9)).containsExactly(23, 10, 11, 12, 13, 4, 5, 6, 7);
+    }
+
+    @Test
+    void aCommonStartIsMeasuredOnTheBeginningOfEachLayerMatrix() throws IOException {
+        int sampled = 1 << 14;
+        ParameterTable table = ParameterTable.of(model("'model_type': 'llama'").toBuilder()
+                .layers(1)
+                .feedForward(FeedForwardSpec.swiGlu(sampled))
+                .build());
+        RandomWeights one = new RandomWeights(1);
+        RandomWeights other = new RandomWeights(2);
+        WeightSource sameBeginning = (parameter, first, out) -> {
+            for (long index = first; out.hasRemaining(); index++) {
+                out.putFloat((index < sampled ? one : other).value(parameter.name(), index));
+            }
+        };
+
+        // Attention has four matrices of 16 elements.
+        assertThat(CommonStart.measure(table, one, sameBeginning)).isEqualTo(new CommonStart(1, 3 * sampled + 4 * 16));
+        assertThat(CommonStart.measure(table, one, other).isAbsent()).isTrue();
     }
 }

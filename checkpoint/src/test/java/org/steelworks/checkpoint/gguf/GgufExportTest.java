@@ -25,6 +25,8 @@ import org.steelworks.checkpoint.gguf.GgufVocabulary.Token;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.checkpoint.testkit.RandomWeights;
+import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.FeedForwardSpec;
@@ -89,7 +91,7 @@ class GgufExportTest {
 
     @Test
     void shouldWriteTheChunksOfALargeMatrixInOrder() throws IOException {
-        int rows = 20_001;
+        int rows = 25_001;
         write(qwen3().tied(true).vocabSize(rows).build(), GgufType.F32, (parameter, first, out) -> {
             for (long index = first; out.hasRemaining(); index++) {
                 out.putFloat((float) index);
@@ -144,6 +146,40 @@ class GgufExportTest {
                 .forEach((key, model) -> assertThatThrownBy(() -> GgufArchitecture.of(model.build()))
                         .isInstanceOf(FormatException.class)
                         .hasMessageContaining(key));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"F32", "F16", "BF16", "Q8_0"})
+    void shouldPadATensorOnlyAfterItsLastChunk(GgufType type) throws IOException {
+        // In q8_0, the embedding has four chunks, and no chunk's size is a multiple of the alignment.
+        ModelSpec spec =
+                qwen3().vocabSize(11).feedForward(FeedForwardSpec.swiGlu(7)).build();
+        write(spec, type, WEIGHTS);
+
+        new GgufExport("tiny", ModelLicence.NONE, Map.of(), GgufArchitecture.of(spec), VOCABULARY, type)
+                .write(WEIGHTS, new DirectoryStore(folder), "chunks", 3, 100);
+
+        assertThat(folder.resolve("chunks")).hasSameBinaryContentAs(folder.resolve("out"));
+    }
+
+    @Test
+    void shouldInterleaveTheRowsOfEveryHead() throws IOException {
+        ModelSpec spec = tiny().family("llama").heads(10, 5).build();
+        RandomWeights weights = new RandomWeights(1);
+
+        write(spec, GgufType.F32, weights);
+
+        for (String matrix : List.of("q", "k")) {
+            float[] original =
+                    weights.values(ParameterTable.of(spec).find("model.layers.0.self_attn." + matrix + "_proj.weight"));
+            float[] expected = new float[original.length];
+            // llama.cpp's converter: reshape(heads, 2, 4, 32).swapaxes(1, 2)
+            for (int row = 0; row < original.length / 32; row++) {
+                System.arraycopy(original, row * 32, expected, (row / 8 * 8 + row % 4 * 2 + row % 8 / 4) * 32, 32);
+            }
+            assertThat(GgufContents.read(folder.resolve("out")).values("blk.0.attn_" + matrix + ".weight"))
+                    .isEqualTo(expected);
+        }
     }
 
     private GgufExport.Report write(ModelSpec spec, GgufType type, WeightSource weights) throws IOException {

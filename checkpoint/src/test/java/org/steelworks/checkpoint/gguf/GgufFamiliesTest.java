@@ -3,6 +3,7 @@ package org.steelworks.checkpoint.gguf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
+import static org.steelworks.core.json.Mappers.JSON;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -11,6 +12,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +28,7 @@ import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.checkpoint.testkit.CrashingStore;
 import org.steelworks.core.family.ModelFamilies;
 
 /**
@@ -254,6 +257,26 @@ class GgufFamiliesTest {
         assertThatThrownBy(() -> architecture(name, change))
                 .isInstanceOf(FormatException.class)
                 .hasMessageContaining(setting);
+    }
+
+    @ParameterizedTest
+    @MethodSource("names")
+    void shouldWriteTheSameFileInChunksOfAnySize(String name) throws IOException {
+        // The other tests compare the file with the converter's, and each of its tensors fits into one chunk.
+        for (GgufType type : List.of(GgufType.F32, GgufType.F16, GgufType.Q8_0, GgufType.Q4_K_M)) {
+            GgufExport export =
+                    new GgufExport("tiny", ModelLicence.NONE, Map.of(), architecture(name, "{}"), VOCABULARY, type);
+            CrashingStore store = new CrashingStore(1);
+            export.write(WEIGHTS, store, "whole");
+            // The first size is less than a row, and splits the vectors too.
+            for (int chunkElements : new int[] {5, 333}) {
+                export.write(WEIGHTS, store, "in-" + chunkElements, 2, chunkElements);
+
+                assertThat(Arrays.mismatch(store.bytes("in-" + chunkElements), store.bytes("whole")))
+                        .as("%s in chunks of %d", type, chunkElements)
+                        .isEqualTo(-1);
+            }
+        }
     }
 
     private static double checksum(float[] values) {

@@ -144,14 +144,30 @@ class QuantizationTest {
         assertThat(folder).isEmptyDirectory();
     }
 
+    @ParameterizedTest
+    @CsvSource({"NaN", "3e8"})
+    void shouldNameAWeightOutOfRangeInTheLastBlockOfALargeMatrix(float weight) {
+        // The last chunk has three batches of Q6_K and a partial one.
+        int rows = 1024 + 3 * 64 + 5;
+        WeightSource source = (parameter, first, out) -> {
+            for (long index = first; out.hasRemaining(); index++) {
+                out.putFloat(index == rows * 256L - 1 ? weight : 0);
+            }
+        };
+
+        assertThatThrownBy(() -> write(qwen3().vocabSize(rows).build(), source, "out", 2))
+                .hasMessageContaining("token_embd.weight has the weight " + weight);
+    }
+
     private GgufExport.Report write(ModelSpec spec, WeightSource weights, String name, int cores) throws IOException {
         return new GgufExport(
                         "tiny", ModelLicence.NONE, Map.of(), GgufArchitecture.of(spec), VOCABULARY, GgufType.Q4_K_M)
-                .write(weights, new DirectoryStore(folder), name, cores);
+                .write(weights, new DirectoryStore(folder), name, cores, GgufTensors.CHUNK_ELEMENTS);
     }
 
     private static Map<String, TensorType> types(ModelSpec.Builder model) {
-        return GgufTensors.of(GgufArchitecture.of(model.build()), UNREAD, GgufType.Q4_K_M).stream()
+        return GgufTensors.of(GgufArchitecture.of(model.build()), UNREAD, GgufType.Q4_K_M, GgufTensors.CHUNK_ELEMENTS)
+                .stream()
                 .collect(Collectors.toMap(GgufTensor::name, GgufTensor::type));
     }
 

@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,6 +38,9 @@ class SourceFolderTest {
 
     @TempDir
     Path folder;
+
+    /** The size of each tensor beside the text model, in fp16 elements. */
+    private int otherElements = 3;
 
     @ParameterizedTest
     @CsvSource({
@@ -169,6 +173,65 @@ class SourceFolderTest {
                 .hasMessageContaining("only the text model can have an adapter");
     }
 
+    @Test
+    void shouldCopyAndReadBackEveryChunkOfALargeOtherTensor() throws IOException {
+        otherElements = (3 << 19) + 1001;
+        Map<String, byte[]> stored =
+                model("{'model_type': 'qwen3_5_text', " + SIZES + "}", name -> name, "model.visual.x");
+        ModelExport.Settings settings = new ModelExport.Settings(
+                DType.F32, ModelExport.DEFAULT_SHARD_BYTES, null, new ModelCard("tiny", List.of(), List.of()));
+        Path written = folder.resolve("out.tmp/model.safetensors");
+
+        try (ModelImport model = ModelImport.open(folder)) {
+            ModelExport export = new ModelExport(settings, InferenceDefaults.PRETRAINED, SourceFolder.of(model));
+            for (long offset : LargeModelTest.edges(2L * otherElements)) {
+                WeightSource faultyDisk = (parameter, first, out) -> {
+                    // The card is written after the weights, and this parameter is read back once.
+                    if (parameter.name().equals("model.norm.weight")
+                            && Files.exists(written.resolveSibling("README.md"))) {
+                        LargeModelTest.flip(written, LargeModelTest.position(written, "model.visual.x") + offset);
+                    }
+                    model.read(parameter, first, out);
+                };
+                assertThatThrownBy(() -> export.export(model.spec(), faultyDisk, folder.resolve("out")))
+                        .as("byte %d", offset)
+                        .hasMessageContaining("model.visual.x differs from what was written");
+            }
+            export.export(model.spec(), model, folder.resolve("out"));
+        }
+
+        assertThat(Arrays.mismatch(tensors(folder.resolve("out")).get("model.visual.x"), stored.get("model.visual.x")))
+                .isEqualTo(-1);
+    }
+
+    @Test
+    void shouldCheckEveryChunkOfAnAdapterOfThePartsForImages() throws IOException {
+        model(wrapper("gemma3", "gemma3_text", ""), name -> name.replaceFirst("^model\\.", "model.language_model."));
+        Path adapter = Files.createDirectory(folder.resolve("adapter"));
+        Files.writeString(
+                adapter.resolve(PeftConfig.FILE),
+                "{'peft_type': 'LORA', 'r': 1, 'lora_alpha': 1, 'base_model_name_or_path': '..'}".replace('\'', '"'));
+        String module = "base_model.model.model.layers.0.self_attn.q_proj";
+        TensorSpec untrained = new TensorSpec(
+                "base_model.model.model.vision_tower.q.lora_B.weight", ElementType.F32, Shape.of((3 << 18) + 5));
+        SafetensorsHeader header = SafetensorsHeader.sorted(List.of(
+                new TensorSpec(module + ".lora_A.weight", ElementType.F32, Shape.of(1, 8)),
+                new TensorSpec(module + ".lora_B.weight", ElementType.F32, Shape.of(8, 1)),
+                untrained));
+        Path file = Files.write(
+                adapter.resolve(PeftConfig.WEIGHTS), Arrays.copyOf(header.toBytes(), (int) header.fileBytes()));
+        AdaptedModel.ofPeft(adapter, null).close();
+
+        for (long offset : LargeModelTest.edges(untrained.bytes())) {
+            long position = LargeModelTest.position(file, untrained.name()) + offset;
+            LargeModelTest.flip(file, position);
+            assertThatThrownBy(() -> AdaptedModel.ofPeft(adapter, null))
+                    .as("byte %d", offset)
+                    .hasMessageContaining("only the text model can have an adapter");
+            LargeModelTest.flip(file, position);
+        }
+    }
+
     private static String wrapper(String type, String textType, String more) {
         return "{'model_type': '" + type + "', 'tie_word_embeddings': false, 'vision_config': {'depth': 7},"
                 + " 'text_config': {'model_type': '" + textType + "', 'eos_token_id': 9, " + SIZES + more + "}}";
@@ -183,7 +246,8 @@ class SourceFolderTest {
                 .parameters()
                 .forEach(each ->
                         tensors.add(new TensorSpec(storedName.apply(each.name()), ElementType.F32, each.shape())));
-        Arrays.stream(others).forEach(name -> tensors.add(new TensorSpec(name, ElementType.F16, Shape.of(3))));
+        Arrays.stream(others)
+                .forEach(name -> tensors.add(new TensorSpec(name, ElementType.F16, Shape.of(otherElements))));
         write(folder.resolve("model.safetensors"), tensors);
         return tensors(folder);
     }
@@ -191,10 +255,8 @@ class SourceFolderTest {
     private static void write(Path file, List<TensorSpec> tensors) throws IOException {
         SafetensorsHeader header = SafetensorsHeader.sorted(tensors);
         ByteBuffer bytes = ByteBuffer.allocate((int) header.fileBytes()).order(ByteOrder.LITTLE_ENDIAN);
+        new SplittableRandom(1).nextBytes(bytes.array());
         bytes.put(header.toBytes());
-        while (bytes.hasRemaining()) {
-            bytes.putShort((short) bytes.position());
-        }
         Files.write(file, bytes.array());
     }
 

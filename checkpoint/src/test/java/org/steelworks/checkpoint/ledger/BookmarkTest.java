@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -126,6 +127,33 @@ class BookmarkTest {
         try (JsonLinesFile metrics = JsonLinesFile.openAtBookmark(store, "", "metrics.jsonl")) {
             assertThat(List.of(metrics.chapter(), metrics.lastStep(), metrics.lines()))
                     .containsExactly(1L, 600L, 600L);
+        }
+    }
+
+    @Test
+    void shouldBeSavedAfterEachIntervalAndCompareTheBytesBeforeIt() throws IOException {
+        int interval = 512 << 10;
+        byte[] bytes = new byte[3 * interval + 9];
+        new SplittableRandom(1).nextBytes(bytes);
+        Files.write(folder.resolve("log"), bytes);
+        Bookmark writer = new Bookmark(store, "", "log", "log");
+        Bookmark reader = new Bookmark(store, "", "log", "log");
+
+        for (int round = 1; round <= 3; round++) {
+            writer.saveIfDue((long) round * interval - 1, () -> -1);
+            assertThat(reader.read(Integer.class).orElse(0)).isEqualTo(round - 1);
+            int state = round;
+            writer.saveIfDue((long) round * interval, () -> state);
+            assertThat(reader.read(Integer.class)).contains(round);
+        }
+        int compared = 16 << 10;
+        for (int distance : new int[] {0, 1, compared, compared + 1}) {
+            byte[] changed = bytes.clone();
+            changed[3 * interval - distance] ^= 1;
+            Files.write(folder.resolve("log"), changed);
+            assertThat(reader.read(Integer.class).isEmpty())
+                    .as("ignored after a change %d bytes before it", distance)
+                    .isEqualTo(distance == 1 || distance == compared);
         }
     }
 }

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 import org.steelworks.checkpoint.testkit.CrashingStore;
 
@@ -56,5 +57,25 @@ class JsonLinesFileTest {
             assertThatThrownBy(() -> metrics.append(line(1, "x".repeat(JsonLinesFile.MAX_LINE_BYTES))))
                     .hasMessageContaining("exceeds the limit");
         }
+    }
+
+    @Test
+    void shouldReopenAfterTheLongestLineAndCutATornLineOfSeveralChunks() throws IOException {
+        String longest = "x".repeat(JsonLinesFile.MAX_LINE_BYTES - (line(2, "") + "\n").length());
+        try (JsonLinesFile metrics = JsonLinesFile.open(store, "", "metrics.jsonl")) {
+            metrics.append(line(1, "a"));
+            assertThatThrownBy(() -> metrics.append(line(2, longest + "x"))).hasMessageContaining("exceeds the limit");
+            metrics.append(line(2, longest));
+            metrics.append(line(3, "y".repeat(200_000)));
+        }
+        String kept = line(1, "a") + "\n" + line(2, longest) + "\n";
+        store.truncate("metrics.jsonl", kept.length() + 199_000);
+
+        try (JsonLinesFile metrics = JsonLinesFile.open(store, "", "metrics.jsonl")) {
+            assertThat(metrics.lastStep()).isEqualTo(2);
+            assertThat(metrics.truncationNote()).contains("199000 bytes after line 2");
+        }
+        assertThat(Arrays.mismatch(store.bytes("metrics.jsonl"), kept.getBytes(StandardCharsets.UTF_8)))
+                .isEqualTo(-1);
     }
 }

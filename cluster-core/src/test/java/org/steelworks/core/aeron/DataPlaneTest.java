@@ -482,6 +482,26 @@ class DataPlaneTest {
                 .hasMessageContaining("is the node of this machine running?");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"share-memory = on", "share-memory = off", "force-udp = on"})
+    void shouldCarryALongRangeFromTheMiddleOfABuffer(String setting) {
+        startDriver(setting);
+        TestPeer sender = peer("a", 1, LinkFaults.NONE);
+        TestPeer receiver = peer("b", 2, LinkFaults.NONE);
+        TestPeer.connect(sender, receiver);
+        int offset = 100_003;
+        int length = 3_300_007;
+        ByteBuffer payload = sender.plane().memory().allocate(2 * offset + length);
+        payload.put(0, randomBytes(2 * offset + length, 1), 0, 2 * offset + length);
+        receiver.expect(reducedKey(0), length);
+
+        sender.plane().send(receiver.name(), reducedKey(0), payload, offset, length, SendListener.NONE);
+        await("the item", () -> receiver.hasReceived(reducedKey(0)), sender, receiver);
+
+        assertThat(receiver.received(reducedKey(0)).mismatch(payload.slice(offset, length)))
+                .isEqualTo(-1);
+    }
+
     private void startDriver(String... overrides) {
         settings = TestPeer.settings(folder, overrides);
         driver = MediaDriverOwner.start(settings, "node-1", StreamPlan.sharedMemoryBytes(2, 0, settings));

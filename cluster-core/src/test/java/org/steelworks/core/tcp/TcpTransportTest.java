@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -62,7 +63,16 @@ class TcpTransportTest {
     void shouldDeliverItemsOfAnyLengthOnSeveralThreadsAndDiscardUnexpectedOnes(String secret) throws IOException {
         Endpoint receiver = new Endpoint(secret, 3);
         TcpLink link = openLink(new Endpoint(secret, 3), receiver.port);
-        int[] lengths = {0, 1, RecordCipher.TAG_BYTES, RecordHeader.MAX_BODY, RecordHeader.MAX_BODY + 1, ITEM_BYTES};
+        int[] lengths = {
+            0,
+            1,
+            RecordCipher.TAG_BYTES,
+            RecordHeader.MAX_BODY,
+            RecordHeader.MAX_BODY + 1,
+            ITEM_BYTES,
+            3 * RecordHeader.MAX_BODY,
+            3 * Connection.MAX_RECORDS_PER_TURN * RecordHeader.MAX_BODY + 1001
+        };
 
         for (int i = 0; i < lengths.length; i++) {
             send(link, key(-1 - i), payload(lengths[i], 99));
@@ -280,11 +290,14 @@ class TcpTransportTest {
 
         // The state exceeds the socket buffers, which fill up until this thread polls the receiver and allocates a
         // destination.
-        send(link, state, ByteBuffer.allocateDirect(48 << 20));
+        ByteBuffer moments = payload((48 << 20) + 5, 1);
+        send(link, state, moments.duplicate());
         send(link, key(2), payload(ITEM_BYTES, 2));
         await(() -> receiver.receivedItems.size() == 2);
 
         assertThat(receiver.receivedItems.keySet()).containsExactly(key(2), state);
+        assertThat(receiver.receivedItems.get(state).mismatch(moments)).isEqualTo(-1);
+        assertThat(receiver.receivedItems.get(key(2))).isEqualTo(payload(ITEM_BYTES, 2));
     }
 
     @Test
@@ -432,7 +445,7 @@ class TcpTransportTest {
 
     private static ByteBuffer payload(int length, long seed) {
         byte[] payload = new byte[length];
-        new Random(seed).nextBytes(payload);
+        new SplittableRandom(seed).nextBytes(payload);
         return ByteBuffer.allocateDirect(length).put(payload).flip();
     }
 
