@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import org.steelworks.core.schedule.StartRule;
 import java.util.List;
 import org.steelworks.core.device.DeviceEvent;
 import org.steelworks.core.device.DeviceKind;

@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import org.steelworks.core.schedule.StartRule;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;

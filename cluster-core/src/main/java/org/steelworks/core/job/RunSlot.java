@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import org.steelworks.core.schedule.StartRule;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceReport;

@@ -1,17 +1,17 @@
-package org.steelworks.core.job;
+package org.steelworks.core.schedule;
 
 /**
  * Prevents a crash loop if starting a job crashes the control node. A crashing node cannot write anything, so each
  * start is counted in the journal beforehand. The increment is undone while the run is only waiting, and on an orderly
  * shutdown.
  */
-final class StartRule {
+public final class StartRule {
     private static final int MAX_INTERRUPTED_STARTS = 3;
 
     private StartRule() {}
 
     /** The phase of a job's startup. */
-    enum Phase {
+    public enum Phase {
         /** The run is about to be launched, or is initializing and has not reported progress. */
         WORKING,
         /** The run is idle, waiting for workers, for a data node, or in the preparation queue. */
@@ -26,7 +26,7 @@ final class StartRule {
      * @param interruptedStarts the number of consecutive starts that were interrupted under earlier schedulers
      * @param shuttingDown whether the node is shutting down gracefully
      */
-    static int unfinishedStartCount(int interruptedStarts, Phase phase, boolean shuttingDown) {
+    public static int unfinishedStartCount(int interruptedStarts, Phase phase, boolean shuttingDown) {
         return switch (phase) {
             case WORKING -> shuttingDown ? interruptedStarts : interruptedStarts + 1;
             case WAITING -> interruptedStarts;
@@ -35,7 +35,7 @@ final class StartRule {
     }
 
     /** Whether the job fails instead of starting again. */
-    static boolean shouldFailJob(int interruptedStarts) {
+    public static boolean shouldFailJob(int interruptedStarts) {
         return interruptedStarts >= MAX_INTERRUPTED_STARTS;
     }
 }
