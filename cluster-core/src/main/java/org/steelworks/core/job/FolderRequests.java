@@ -19,7 +19,6 @@ import org.steelworks.core.io.Futures;
 import org.steelworks.core.jobfiles.FolderDeletion;
 import org.steelworks.core.jobfiles.FolderSizes;
 import org.steelworks.core.jobfiles.JobFolder;
-import org.steelworks.core.spec.RunKind;
 
 /**
  * Answers the requests that walk the folders of jobs, and keeps deletions apart from additions of data. The walks run on
@@ -110,12 +109,12 @@ final class FolderRequests {
         }
         List<JobFolder> others = table.all().stream()
                 .filter(other -> !other.id().equals(job.id()))
-                .map(FolderRequests::folder)
+                .map(Job::folder)
                 .toList();
         if (!reserveWalk(request.replyTo())) {
             return;
         }
-        FolderDeletion deletion = new FolderDeletion(folder(job), others, List.copyOf(adding), jobsDir, addedData);
+        FolderDeletion deletion = new FolderDeletion(job.folder(), others, List.copyOf(adding), jobsDir, addedData);
         Deleting inProgress = new Deleting(job.dir(), new CompletableFuture<>());
         deleting.add(inProgress);
         Daemons.start("steel-delete", () -> {
@@ -139,16 +138,6 @@ final class FolderRequests {
                 request.replyTo().tell(refusal);
             }
         });
-    }
-
-    private static JobFolder folder(Job job) {
-        return new JobFolder(
-                job.id(),
-                Path.of(job.dir()),
-                job.recipe(),
-                RunKind.ofJob(job.kind()),
-                job.state().ended(),
-                job.state() == JobState.SUCCEEDED);
     }
 
     void answerUsage(JobTable table, JobScheduler.GetUsage request, long nowMs) {

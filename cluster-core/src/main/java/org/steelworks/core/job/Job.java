@@ -1,11 +1,14 @@
 package org.steelworks.core.job;
 
+import java.nio.file.Path;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.home.JobHome;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.jobfiles.JobFolder;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.schedule.Demand;
 import org.steelworks.core.spec.RunKind;
@@ -26,6 +29,7 @@ import org.steelworks.core.spec.RunKind;
  * @param arithmetic see {@link JobEvent.Submitted}. A revised recipe counts as one of this release
  * @param place see {@link Demand#place}
  * @param overtaken see {@link Demand.Run#overtaken}
+ * @param home the base of the job's paths. Null in a job of an earlier release, and on the node of a single command
  */
 record Job(
         JobId id,
@@ -56,7 +60,8 @@ record Job(
         boolean exempt,
         long place,
         Set<JobId> overtaken,
-        JobView.Results results) {
+        JobView.Results results,
+        JobHome home) {
 
     /** See {@link RunKind#trains}. */
     boolean isTraining() {
@@ -106,7 +111,8 @@ record Job(
                 false,
                 Demand.NO_PLACE,
                 Set.of(),
-                JobView.Results.NONE);
+                JobView.Results.NONE,
+                event.home());
     }
 
     Job withState(JobState next, Reason cause, long atMs) {
@@ -170,9 +176,23 @@ record Job(
             job.hasAutoKeys = true;
             job.arithmetic = Arithmetic.NEWEST;
             job.dir = event.dir();
+            job.ownsFolder = ownsFolder && event.dir().equals(dir);
             job.minWorkers = event.minWorkers();
             job.maxWorkers = event.maxWorkers();
         });
+    }
+
+    Job moved(JobEvent.Moved event) {
+        return copyWith(job -> {
+            job.dir = event.dir();
+            job.recipe = event.recipe() == null ? recipe : event.recipe();
+            job.inputs = event.inputs();
+            job.home = event.home();
+        });
+    }
+
+    JobFolder folder() {
+        return new JobFolder(id, Path.of(dir), recipe, RunKind.ofJob(kind), state.ended(), state == JobState.SUCCEEDED);
     }
 
     Job withPriority(int nextPriority) {
@@ -243,16 +263,18 @@ record Job(
                 job.changedMs,
                 job.newChapter,
                 owner,
-                inputs,
+                job.inputs,
                 group,
-                ownsFolder && job.dir.equals(dir),
+                job.ownsFolder,
                 job.hasAutoKeys,
                 job.arithmetic,
                 job.exempt,
                 job.place,
                 job.overtaken,
-                job.results);
+                job.results,
+                job.home);
     }
+
     /** A mutable copy of the values that events change. */
     private final class Builder {
         String recipe = recipe();
@@ -275,5 +297,8 @@ record Job(
         long place = place();
         Set<JobId> overtaken = overtaken();
         JobView.Results results = results();
+        JobInputs inputs = inputs();
+        boolean ownsFolder = ownsFolder();
+        JobHome home = home();
     }
 }

@@ -1,12 +1,13 @@
 package org.steelworks.core.job;
 
-import org.steelworks.core.schedule.StartRule;
 import java.util.List;
 import org.steelworks.core.device.DeviceEvent;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.home.JobHome;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.schedule.StartRule;
 import org.steelworks.core.witness.JournalMark;
 import org.steelworks.core.witness.Recovery;
 
@@ -60,6 +61,7 @@ public sealed interface JobEvent {
      * @param ownsFolder whether the folder held no files other than those of earlier jobs. False if absent
      * @param hasAutoKeys whether the accepting release left keys to the run. False if absent; see {@code AutoKeys}
      * @param arithmetic the accepting release's newest version, with which the job's run starts
+     * @param home the base of the job's paths. Absent in an earlier release, and on the node of a single command
      */
     record Submitted(
             long fence,
@@ -80,13 +82,58 @@ public sealed interface JobEvent {
             String group,
             boolean ownsFolder,
             boolean hasAutoKeys,
-            Arithmetic arithmetic)
+            Arithmetic arithmetic,
+            JobHome home)
             implements JobEvent {
         public Submitted {
             arithmetic = arithmetic == null ? Arithmetic.OF_EARLIER_JOBS : arithmetic;
         }
 
-        Submitted owningFolder() {
+        /** Creates the event without the facts that {@link #inFolder} adds. */
+        public Submitted(
+                long fence,
+                long atMs,
+                String job,
+                String clientKey,
+                String requestDigest,
+                String name,
+                String kind,
+                String recipe,
+                String dir,
+                int priority,
+                long steps,
+                int minWorkers,
+                int maxWorkers,
+                JobOwner owner,
+                JobInputs inputs,
+                String group,
+                boolean ownsFolder,
+                boolean hasAutoKeys,
+                Arithmetic arithmetic) {
+            this(
+                    fence,
+                    atMs,
+                    job,
+                    clientKey,
+                    requestDigest,
+                    name,
+                    kind,
+                    recipe,
+                    dir,
+                    priority,
+                    steps,
+                    minWorkers,
+                    maxWorkers,
+                    owner,
+                    inputs,
+                    group,
+                    ownsFolder,
+                    hasAutoKeys,
+                    arithmetic,
+                    null);
+        }
+
+        Submitted inFolder(boolean owned, JobHome base) {
             return new Submitted(
                     fence,
                     atMs,
@@ -104,9 +151,10 @@ public sealed interface JobEvent {
                     owner,
                     inputs,
                     group,
-                    true,
+                    owned,
                     hasAutoKeys,
-                    arithmetic);
+                    arithmetic,
+                    base);
         }
     }
 
@@ -173,6 +221,15 @@ public sealed interface JobEvent {
      * @param recipe the resolved recipe text
      */
     record Revised(long fence, long atMs, String job, String recipe, String dir, int minWorkers, int maxWorkers)
+            implements JobEvent {}
+
+    /**
+     * The cluster's folder is at another place than the job's record says, or the record names none.
+     *
+     * @param recipe absent if it is unchanged, or if the job was deleted
+     * @param home absent if the job was deleted
+     */
+    record Moved(long fence, long atMs, String job, String dir, String recipe, JobInputs inputs, JobHome home)
             implements JobEvent {}
 
     /**

@@ -1,11 +1,15 @@
 package org.steelworks.core.job;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.Trust;
+import org.steelworks.core.home.EarlierHomes;
+import org.steelworks.core.home.HomePaths;
+import org.steelworks.core.home.Relocation;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.schedule.WorkerHours;
@@ -47,6 +51,10 @@ public record JobRecord(String id, long version, Live live, Deletion deletion, W
         public Deletion {
             kept = kept == null ? List.of() : List.copyOf(kept);
         }
+
+        Deletion in(String folder) {
+            return new Deletion(submittedMs, folder, owner, files, node, kept);
+        }
     }
 
     /** The checkpoint with which a job's last run ended, and the control node that saved it. */
@@ -68,6 +76,22 @@ public record JobRecord(String id, long version, Live live, Deletion deletion, W
 
     public Path dir() {
         return Path.of(live == null ? deletion.dir() : live.job().dir());
+    }
+
+    /**
+     * Returns the job's folder in a cluster that is now at {@code present}. Unlike {@link #dir}, this also holds if the
+     * cluster has not been started since it was moved or copied. Blocks on the disk.
+     */
+    public Path dirIn(HomePaths present) {
+        if (live == null) {
+            Path here = Path.of(present.jobs(), id);
+            return dir().endsWith(id) && Files.exists(here) ? here : dir();
+        }
+        Job job = live.job();
+        List<HomePaths> earlier = job.home() == null
+                ? EarlierHomes.infer(List.of(job.folder()), present)
+                : List.of(job.home().base());
+        return Path.of(Relocation.ofRecord(earlier, present).path(job.dir()));
     }
 
     /** Returns empty while the job has a run, and if its folder is not meant to have the checkpoint. */

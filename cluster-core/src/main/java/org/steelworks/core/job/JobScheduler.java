@@ -1,6 +1,5 @@
 package org.steelworks.core.job;
 
-import org.steelworks.core.schedule.StartRule;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -22,6 +21,7 @@ import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.SlotCensus;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.schedule.StartRule;
 import org.steelworks.core.witness.JournalSite;
 
 /**

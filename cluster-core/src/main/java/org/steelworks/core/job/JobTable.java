@@ -287,6 +287,8 @@ final class JobTable {
                     job -> job.withState(JobState.STOPPED, ReasonCode.INTERRUPTED.of(), interrupted.atMs()));
         } else if (event instanceof JobEvent.Revised revised) {
             replace(revised.job(), job -> job.revised(revised));
+        } else if (event instanceof JobEvent.Moved moved) {
+            applyMove(moved);
         } else if (event instanceof JobEvent.Resumed resumed) {
             unfinishedStarts.remove(new JobId(resumed.job()));
             replace(resumed.job(), job -> job.resumed(resumed.newChapter(), resumed.atMs()));
@@ -300,6 +302,13 @@ final class JobTable {
             applySharingEvent(event);
         }
         return this;
+    }
+
+    private void applyMove(JobEvent.Moved moved) {
+        replace(moved.job(), job -> job.moved(moved));
+        if (deletions.computeIfPresent(new JobId(moved.job()), (id, deletion) -> deletion.in(moved.dir())) != null) {
+            touch(moved.job(), mark.clock() + JobRecord.DELETED);
+        }
     }
 
     private void applyStart(JobEvent.SchedulerStarted started) {

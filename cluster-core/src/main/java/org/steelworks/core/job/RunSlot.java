@@ -1,6 +1,5 @@
 package org.steelworks.core.job;
 
-import org.steelworks.core.schedule.StartRule;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceReport;
@@ -8,6 +7,7 @@ import org.steelworks.core.device.Trust;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.schedule.GrantHold;
+import org.steelworks.core.schedule.StartRule;
 
 /** The scheduler's state for an active job's run: its actor, latest progress, result and restart count. */
 final class RunSlot {

@@ -1,6 +1,5 @@
 package org.steelworks.core.job;
 
-import org.steelworks.core.schedule.StartRule;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -9,6 +8,7 @@ import java.util.Map;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.schedule.StartRule;
 
 /** Applies {@link StartRule} to the active jobs of one scheduler. */
 final class StartTracker {

@@ -23,6 +23,8 @@ import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.device.Finding;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.home.HomePaths;
+import org.steelworks.core.home.JobHome;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -82,6 +84,18 @@ class JobSerializationTest {
                 new JobEvent.Succeeded(1, 2, "j", 3, Reason.NONE),
                 new JobEvent.Interrupted(1, 2, "j"),
                 new JobEvent.Revised(1, 2, "j", "kind: x", "/d", 3, 4),
+                new JobEvent.Moved(
+                        1,
+                        2,
+                        "j",
+                        "/d",
+                        "kind: x",
+                        null,
+                        new JobHome(
+                                new HomePaths("/a", "/b", "/c", "/d"),
+                                List.of(new HomePaths(null, null, "/e", "/e")),
+                                "id",
+                                true)),
                 new JobEvent.Resumed(1, 2, "j", true),
                 new JobEvent.Deleted(1, 2, "j", true, List.of("own")),
                 new JobEvent.PriorityChanged(1, 2, "j", 3),

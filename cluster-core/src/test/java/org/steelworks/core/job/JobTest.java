@@ -124,7 +124,8 @@ class JobTest {
                         false,
                         Demand.NO_PLACE,
                         Set.of(),
-                        JobView.Results.NONE));
+                        JobView.Results.NONE,
+                        null));
         assertThat(job().ownerName()).isEqualTo("ada");
         assertThat(job().isPaused()).isFalse();
     }
