@@ -98,6 +98,8 @@ public final class DeviceRecord {
             exclusions.put(Objects.requireNonNull(excluded.exclusion().device()), excluded.exclusion());
         } else if (event instanceof DeviceEvent.Readmitted readmitted) {
             readmit(readmitted.device(), readmitted.atMs());
+            Optional.ofNullable(readmitted.liftedSinceMs())
+                    .ifPresent(sinceMs -> liftedSinceMs.merge(readmitted.device(), sinceMs, Math::max));
         }
         updateReport();
     }

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -23,7 +24,9 @@ public record DeviceRecoveryRule(Stored own, Stored copy) {
         List<DeviceEvent> events = new ArrayList<>(audits());
         copy.readmittedMs().forEach((device, atMs) -> {
             if (atMs > own.readmittedMs().getOrDefault(device, -1L) && !hasNewsAfter(device, atMs)) {
-                events.add(new DeviceEvent.Readmitted(device, atMs));
+                earlierLift(device, atMs).ifPresent(ms -> events.add(new DeviceEvent.Readmitted(device, ms)));
+                events.add(new DeviceEvent.Readmitted(
+                        device, atMs, copy.liftedSinceMs().get(device)));
             }
         });
         copy.findings().stream()
@@ -68,6 +71,16 @@ public record DeviceRecoveryRule(Stored own, Stored copy) {
             }
         });
         return rounds.stream().<DeviceEvent>map(DeviceEvent.Audited::new).toList();
+    }
+
+    /** When the copy lifted the journal's open findings, if the device was readmitted once more afterwards. */
+    private Optional<Long> earlierLift(String device, long lastMs) {
+        return copy.findings().stream()
+                .filter(finding -> finding.device().equals(device) && !finding.isOpen() && finding.liftedMs() < lastMs)
+                .filter(finding -> own.findings().stream().anyMatch(known -> known.isOpen() && isSame(known, finding)))
+                .map(Finding::liftedMs)
+                .filter(liftedMs -> !hasNewsAfter(device, liftedMs))
+                .findFirst();
     }
 
     /** A readmission must not lift what came after it. */

@@ -29,6 +29,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.schedule.RestartRule;
 import org.steelworks.core.witness.JournalSite;
+import org.steelworks.core.witness.Recovery;
 import org.steelworks.core.witness.WitnessProtocol;
 
 /**
@@ -103,7 +104,10 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         this.devices = new DeviceKeeper(context, runs, clock);
         this.allocator = new Allocator(settings, runs, devices.census(), watch, launcher.isJoinable(), clock);
         this.recovery = new JournalRecovery(
-                site, clock, context.messageAdapter(WitnessProtocol.Answer.class, JournalRecovery.Answered::new));
+                site,
+                settings.database().shared(),
+                clock,
+                context.messageAdapter(WitnessProtocol.Answer.class, JournalRecovery.Answered::new));
         this.journal = new JournalLink(
                 context,
                 timers,
@@ -286,7 +290,9 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             getContext()
                     .getLog()
                     .warn(
-                            "The job journal had gone back: {}",
+                            recovered.report().outcome() == Recovery.Outcome.NODE_RESTORED
+                                    ? "The job journal is intact: {}"
+                                    : "The job journal had gone back: {}",
                             recovered.report().reason());
         }
         deleted.forEach(watch::publishDeleted);

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -17,6 +18,7 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.device.DeviceRecord;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.witness.Fact;
+import org.steelworks.core.witness.JobFolders;
 import org.steelworks.core.witness.JournalMark;
 import org.steelworks.core.witness.JournalSite;
 import org.steelworks.core.witness.WitnessLink;
@@ -34,11 +36,16 @@ final class JournalRecovery implements WitnessLink.Facts {
     private record FolderFence(long fence, boolean ranBefore) {}
 
     private final JournalSite site;
+    private final boolean sharedDatabase;
     private final Clock clock;
     private final ActorRef<WitnessProtocol.Answer> replyTo;
     private final Map<String, WitnessLink> links = new LinkedHashMap<>();
     private final Map<JobId, FolderFence> folderFences = new LinkedHashMap<>();
     private final Set<String> revocations = new LinkedHashSet<>();
+    /** The control nodes that remember the journal. A node with a new folder does not. */
+    private final Set<String> witnessNodes = new HashSet<>();
+    /** The control nodes with a restore that the journal has not recorded yet. */
+    private final Set<String> restoredNodes = new HashSet<>();
 
     private JobTable table;
     private boolean hasGap;
@@ -47,8 +54,9 @@ final class JournalRecovery implements WitnessLink.Facts {
     /** The newest {@link Fact#RESTORED} of any witness, or null. */
     private Fact restore;
 
-    JournalRecovery(JournalSite site, Clock clock, ActorRef<WitnessProtocol.Answer> replyTo) {
+    JournalRecovery(JournalSite site, boolean sharedDatabase, Clock clock, ActorRef<WitnessProtocol.Answer> replyTo) {
         this.site = site;
+        this.sharedDatabase = sharedDatabase;
         this.clock = clock;
         this.replyTo = replyTo;
         this.requests = clock.millis() << 16;
@@ -127,7 +135,8 @@ final class JournalRecovery implements WitnessLink.Facts {
         List<String> changed = table.takeChanged();
         links.values().forEach(link -> link.onChanged(changed));
         for (WitnessLink link : links.values()) {
-            List<JobEvent> events = link.takeFetched().map(this::recover).orElse(List.of());
+            List<JobEvent> events =
+                    link.takeFetched().map(batch -> recover(link.node(), batch)).orElse(List.of());
             if (!events.isEmpty()) {
                 return events;
             }
@@ -147,16 +156,18 @@ final class JournalRecovery implements WitnessLink.Facts {
                 || (link.node().equals(site.nodeName()) && link.isBehind(clock.millis()));
     }
 
-    private List<JobEvent> recover(WitnessProtocol.Fetched batch) {
+    private List<JobEvent> recover(String node, WitnessProtocol.Fetched batch) {
         JournalRecoveryRule rule = new JournalRecoveryRule(table, clock.millis());
         List<String> damaged = new ArrayList<>(batch.damaged());
         for (Fact fact : batch.facts()) {
             try {
                 switch (fact.key()) {
-                    case Fact.MARK -> rule.addMark(fact.read(JournalMark.class));
+                    case Fact.MARK -> {
+                        rule.addMark(fact.read(JournalMark.class));
+                        witnessNodes.add(node);
+                    }
                     case Fact.DEVICES -> rule.addDevices(fact.read(DeviceRecord.Stored.class));
-                    case Fact.RESTORED ->
-                        restore = restore == null || restore.version() < fact.version() ? fact : restore;
+                    case Fact.RESTORED -> onRestored(node, fact);
                     default -> rule.addJob(JobRecord.of(fact), hasGap);
                 }
             } catch (JsonProcessingException e) {
@@ -166,6 +177,13 @@ final class JournalRecovery implements WitnessLink.Facts {
         }
         damaged.stream().filter(JobTable::isGeneratedId).forEach(rule::addDamaged);
         return rule.events();
+    }
+
+    private void onRestored(String node, Fact fact) {
+        if (fact.version() > table.restoredMs()) {
+            restoredNodes.add(node);
+            restore = restore == null || restore.version() < fact.version() ? fact : restore;
+        }
     }
 
     /**
@@ -178,7 +196,8 @@ final class JournalRecovery implements WitnessLink.Facts {
             rule.addFolders(jobFolders());
         }
         if (restore != null) {
-            rule.addRestore(restore.version(), Long.parseLong(restore.content()));
+            boolean hasOtherWitness = !restoredNodes.containsAll(witnessNodes);
+            rule.addRestore(restore.version(), Long.parseLong(restore.content()), sharedDatabase, hasOtherWitness);
         }
         folderFences.forEach((job, found) -> rule.addFolderFence(job, found.fence(), found.ranBefore()));
         rule.addRevocations(List.copyOf(revocations));
@@ -187,18 +206,20 @@ final class JournalRecovery implements WitnessLink.Facts {
             compared = true;
             hasGap = false;
             restore = null;
+            witnessNodes.add(site.nodeName());
+            restoredNodes.clear();
             folderFences.clear();
             revocations.clear();
         }
         return events;
     }
 
-    private List<String> jobFolders() {
+    private JobFolders jobFolders() {
         try {
             return site.jobFolders();
         } catch (IOException e) {
             LOG.warn("The folder of jobs cannot be compared with the journal: {}", e.toString());
-            return List.of();
+            return JobFolders.NONE;
         }
     }
 

@@ -8,6 +8,7 @@ import org.steelworks.core.device.DeviceEvent;
 import org.steelworks.core.device.DeviceRecord;
 import org.steelworks.core.device.DeviceRecoveryRule;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.witness.JobFolders;
 import org.steelworks.core.witness.JournalMark;
 import org.steelworks.core.witness.Recovery;
 import org.steelworks.core.witness.Recovery.Kind;
@@ -69,11 +70,17 @@ final class JournalRecoveryRule {
     }
 
     void addDevices(DeviceRecord.Stored copy) {
-        List<DeviceEvent> missing = new DeviceRecoveryRule(table.devices().stored(), copy)
-                .events(job -> table.find(new JobId(job)) != null
-                        || jobs.stream().anyMatch(record -> record.id().equals(job) && record.live() != null));
+        List<DeviceEvent> missing =
+                new DeviceRecoveryRule(table.devices().stored(), copy).events(this::existsAfterwards);
         devices.addAll(missing);
         report = report.with(Kind.DEVICES, DeviceRecoveryRule.devices(missing));
+    }
+
+    private boolean existsAfterwards(String job) {
+        return jobs.stream()
+                .filter(record -> record.id().equals(job))
+                .map(record -> record.live() != null)
+                .reduce(table.find(new JobId(job)) != null, (earlier, later) -> later);
     }
 
     void addMark(JournalMark copy) {
@@ -87,25 +94,38 @@ final class JournalRecoveryRule {
     /**
      * A backup may be older than every job that was submitted since. Their ids stay unused as long as fewer than one a
      * second were given out on average. That also holds if one backup is restored twice.
+     *
+     * @param sharedDatabase whether the database is outside the restored folder
+     * @param hasOtherWitness whether the journal was compared with a control node that was not restored
      */
-    void addRestore(long atMs, long backupMs) {
+    void addRestore(long atMs, long backupMs, boolean sharedDatabase, boolean hasOtherWitness) {
         if (atMs > table.restoredMs()) {
             restoredMs = atMs;
-            report = report.with(Kind.BACKUP, List.of(Recovery.time(backupMs)));
+            boolean outlivedBackup = report.knownUntilMs() == 0
+                    ? hasOtherWitness || (sharedDatabase && table.mark().earlierEventMs() > backupMs)
+                    : hasOtherWitness && report.knownUntilMs() > backupMs;
+            report = report.with(outlivedBackup ? Kind.RESTORED_NODE : Kind.BACKUP, List.of(Recovery.time(backupMs)));
             raiseLastOrder(lastOrder() + SKIPPED_IDS + Math.max(0, atMs - backupMs) / 1000);
         }
     }
 
-    /** @param names the entries of the folder of jobs */
-    void addFolders(List<String> names) {
-        List<JobId> unknown = names.stream()
+    /**
+     * Notes the folders that this cluster made for jobs which the journal lacks. A cluster that loses its database and all
+     * witnesses gets a new id, so a journal without a past also counts the folders of other clusters.
+     */
+    void addFolders(JobFolders folders) {
+        boolean hasPast = table.mark().earlierEventMs() > 0;
+        long lastMade = Math.max(folders.lastOwn(), hasPast ? 0 : folders.lastForeign());
+        List<JobId> unknown = folders.names().stream()
                 .filter(JobTable::isGeneratedId)
                 .map(JobId::new)
-                .filter(id -> table.order(id) > lastOrder())
+                .filter(id -> table.order(id) > lastOrder() && table.order(id) <= lastMade)
                 .toList();
         report = report.with(
                 Kind.UNKNOWN_FOLDERS, unknown.stream().map(JobId::value).toList());
-        unknown.stream().mapToLong(table::order).max().ifPresent(order -> raiseLastOrder(order + SKIPPED_IDS));
+        if (!unknown.isEmpty()) {
+            raiseLastOrder(lastMade + SKIPPED_IDS);
+        }
     }
 
     /**
@@ -139,9 +159,11 @@ final class JournalRecoveryRule {
         boolean raises = usedFence >= table.fence();
         long fence = raises ? usedFence + 1 : table.fence();
         List<JobEvent> events = new ArrayList<>();
-        if (!jobs.isEmpty() || mark != null || !report.equals(before)) {
+        // A repeated restore of one backup adds no name, but is news.
+        boolean hasNews = restoredMs > 0 || !report.equals(before);
+        if (!jobs.isEmpty() || mark != null || hasNews) {
             events.add(new JobEvent.Recovered(
-                    table.fence(), nowMs, List.copyOf(jobs), mark, restoredMs, report.equals(before) ? null : report));
+                    table.fence(), nowMs, List.copyOf(jobs), mark, restoredMs, hasNews ? report : null));
         }
         devices.forEach(change -> events.add(new JobEvent.DevicesChanged(table.fence(), nowMs, change)));
         return raises

@@ -24,9 +24,9 @@ public interface JournalSite {
         return List.of();
     }
 
-    /** Lists the names in the folder of jobs. Blocks on the disk. */
-    default List<String> jobFolders() throws IOException {
-        return List.of();
+    /** Blocks on the disk. */
+    default JobFolders jobFolders() throws IOException {
+        return JobFolders.NONE;
     }
 
     /** See {@code JournalRows.prune}. Blocks on the database. */

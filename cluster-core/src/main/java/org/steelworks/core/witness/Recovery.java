@@ -33,13 +33,27 @@ public record Recovery(long foundMs, long updatedMs, long knownUntilMs, List<Par
         BACKUP(ReasonCode.BACKUP_RESTORED),
         LATER_FOLDERS(ReasonCode.FOLDERS_ARE_LATER),
         UNKNOWN_FOLDERS(ReasonCode.FOLDERS_WITHOUT_JOB),
-        LOST_JOBS(ReasonCode.JOBS_NOT_RECOVERED);
+        LOST_JOBS(ReasonCode.JOBS_NOT_RECOVERED),
+        /** Unlike {@link #BACKUP}, the database or another control node has outlived the backup. */
+        RESTORED_NODE(ReasonCode.NODE_RESTORED);
 
         private final ReasonCode code;
 
         Kind(ReasonCode code) {
             this.code = code;
         }
+    }
+
+    /** What the findings mean for an operator. */
+    public enum Outcome {
+        /** A backup is the newest state that is known. Any later change is lost, including revocations and deletions. */
+        BACKUP_RESTORED,
+        /** There are traces of changes that no copy has. */
+        INCOMPLETE,
+        /** The database has everything again that the witnesses have. */
+        RECOVERED,
+        /** Only a control node went back. */
+        NODE_RESTORED
     }
 
     /**
@@ -84,6 +98,19 @@ public record Recovery(long foundMs, long updatedMs, long knownUntilMs, List<Par
 
     public Recovery knownUntil(long ms) {
         return new Recovery(foundMs, updatedMs, Math.max(knownUntilMs, ms), parts);
+    }
+
+    public Outcome outcome() {
+        List<Kind> kinds = parts.stream().map(Part::kind).toList();
+        if (kinds.contains(Kind.BACKUP)) {
+            return Outcome.BACKUP_RESTORED;
+        } else if (Stream.of(Kind.LATER_FOLDERS, Kind.UNKNOWN_FOLDERS, Kind.LOST_JOBS)
+                .anyMatch(kinds::contains)) {
+            return Outcome.INCOMPLETE;
+        }
+        return knownUntilMs == 0 && kinds.equals(List.of(Kind.RESTORED_NODE))
+                ? Outcome.NODE_RESTORED
+                : Outcome.RECOVERED;
     }
 
     public Reason reason() {

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,8 +26,11 @@ import org.steelworks.core.database.Database;
 import org.steelworks.core.database.JournalRows;
 import org.steelworks.core.database.JournalSchema;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.witness.Fact;
 import org.steelworks.core.witness.FactFolder;
+import org.steelworks.core.witness.JobFolders;
 import org.steelworks.core.witness.JournalSite;
+import org.steelworks.core.witness.Recovery;
 import org.steelworks.core.witness.Witness;
 import org.steelworks.core.witness.WitnessLink;
 
@@ -62,9 +66,8 @@ class JournalRecoveryActorTest {
             }
 
             @Override
-            public List<String> jobFolders() {
-                String[] names = folder.resolve("jobs").toFile().list();
-                return names == null ? List.of() : List.of(names);
+            public JobFolders jobFolders() throws IOException {
+                return JobFolders.read(folder.resolve("jobs"), "ours");
             }
 
             @Override
@@ -145,24 +148,6 @@ class JournalRecoveryActorTest {
     }
 
     @Test
-    void shouldTakeTheVersionOfAJobThatHasChangedBack() {
-        JobTable table = new JobTable().apply(new JobEvent.SchedulerStarted(1, 1, "node", true, "node"));
-        JobRecord own = deleted(JobRecord.DELETED + 5);
-        table.apply(new JobEvent.Recovered(1, 2, List.of(own), null, 0, null));
-        JournalRecoveryRule rule = new JournalRecoveryRule(table, 3);
-
-        rule.addJob(deleted(own.version() + 2), false);
-        rule.events().forEach(table::apply);
-
-        assertThat(table.record(own.id()).version()).isEqualTo(own.version() + 2);
-    }
-
-    private static JobRecord deleted(long version) {
-        return new JobRecord(
-                FIRST.value(), version, null, new JobRecord.Deletion(1, "/a", "", false, "node", List.of()), null);
-    }
-
-    @Test
     void shouldFillAnEmptyDatabase() throws IOException {
         goBack();
         Files.delete(folder.resolve("journal.mv.db"));
@@ -176,10 +161,75 @@ class JournalRecoveryActorTest {
     @Test
     void shouldSkipIdsIfOnlyFoldersRemain() throws IOException {
         Files.createDirectories(folder.resolve("jobs/sft-0007"));
+        JobFolders.note(folder.resolve("jobs"), "ours", new Fact("sft-0007", 1, ""));
 
         try (SchedulerFixture scheduler = start()) {
             assertThat(submit(scheduler, "next").value()).isEqualTo("prepare-1008");
             assertThat(recovery(scheduler)).contains("these folders have no job: sft-0007");
+        }
+    }
+
+    @Test
+    void shouldOnlyAvoidTheNamesOfStrangersFolders() throws IOException {
+        Path jobs = Files.createDirectories(folder.resolve("jobs/pretrain-20250131"))
+                .getParent();
+        Files.createDirectory(jobs.resolve("prepare-0001"));
+        Files.createFile(jobs.resolve("prepare-0002"));
+        Files.createSymbolicLink(jobs.resolve("prepare-0003"), jobs.resolve("gone"));
+
+        try (SchedulerFixture scheduler = start()) {
+            assertThat(submit(scheduler, "next").value()).isEqualTo("prepare-0004");
+            assertThat(scheduler
+                            .awaitNotice(notice -> notice.devices() != null)
+                            .journal()
+                            .recovery())
+                    .isNull();
+        }
+    }
+
+    @Test
+    void shouldTellARestoredClusterFromARestoredNode() throws IOException {
+        Path peer = Files.createDirectory(folder.resolve("peer"));
+        Function<ActorTestKit, JournalSite> withPeer = kit -> {
+            List<WitnessLink.Address> both = List.of(
+                    site(kit).witnesses().get(0),
+                    new WitnessLink.Address(
+                            "peer",
+                            "node-2",
+                            kit.spawn(Witness.create(FactFolder.in(peer), () -> "", Witness.Listener.NONE))));
+            return new JournalSite() {
+                @Override
+                public String nodeName() {
+                    return "node-1";
+                }
+
+                @Override
+                public List<WitnessLink.Address> witnesses() {
+                    return both;
+                }
+            };
+        };
+        try (SchedulerFixture scheduler = new SchedulerFixture(ConfigFactory.load(), folder, "jobs", withPeer)) {
+            complete(scheduler, "first");
+            await().atMost(DEADLINE).until(() -> FactFolder.in(peer).version(Fact.MARK) > 0);
+        }
+
+        FactFolder.in(folder).write(Fact.of(Fact.RESTORED, 2000, 1000));
+        assertThat(outcome(withPeer, 1000)).isEqualTo(Recovery.Outcome.NODE_RESTORED);
+
+        FactFolder.in(folder).write(Fact.of(Fact.RESTORED, 4000, 3000));
+        FactFolder.in(peer).write(Fact.of(Fact.RESTORED, 4001, 3000));
+        assertThat(outcome(withPeer, 3000)).isEqualTo(Recovery.Outcome.BACKUP_RESTORED);
+    }
+
+    private Recovery.Outcome outcome(Function<ActorTestKit, JournalSite> site, long backupMs) throws IOException {
+        try (SchedulerFixture scheduler = new SchedulerFixture(ConfigFactory.load(), folder, "jobs", site)) {
+            Recovery found = scheduler
+                    .awaitNotice(notice -> notice.devices() != null)
+                    .journal()
+                    .recovery();
+            assertThat(found.reason().english()).contains(Recovery.time(backupMs));
+            return found.outcome();
         }
     }
 

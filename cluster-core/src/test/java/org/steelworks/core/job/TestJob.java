@@ -67,10 +67,15 @@ final class TestJob {
     }
 
     JobId submitTo(JobTable table) {
+        table.apply(submitted(FENCE, 0));
+        return new JobId(id);
+    }
+
+    JobEvent.Submitted submitted(long fence, long atMs) {
         String kind = id.substring(0, id.indexOf('-'));
-        table.apply(new JobEvent.Submitted(
-                FENCE,
-                0,
+        return new JobEvent.Submitted(
+                fence,
+                atMs,
                 id,
                 key,
                 "digest",
@@ -87,7 +92,6 @@ final class TestJob {
                 group,
                 false,
                 true,
-                arithmetic));
-        return new JobId(id);
+                arithmetic);
     }
 }

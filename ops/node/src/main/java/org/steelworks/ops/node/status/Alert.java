@@ -57,7 +57,13 @@ public record Alert(
         /** The run has discarded the disputed steps. */
         SUPERSEDED,
         /** Only the starts of the jobs are doubtful. */
-        INHERITED
+        INHERITED,
+        /** A backup is the newest state that the cluster knows. */
+        RESTORED,
+        /** The database was not recovered completely. */
+        INCOMPLETE,
+        /** A control node was restored, and the database did not go back. */
+        INTACT
     }
 
     /** How quickly an operator should respond. */

@@ -24,7 +24,7 @@ final class ControlAlerts {
         List<Alert> alerts = new ArrayList<>();
         Recovery recovery = control.journal().recovery();
         if (recovery != null && nowMs - recovery.updatedMs() < AlertRule.FAILURE_ALERT_DURATION_MS) {
-            alerts.add(new Alert(Kind.JOURNAL_WENT_BACK, "", recovery.foundMs(), List.of(), recovery.reason()));
+            alerts.add(of(recovery));
         }
         Set<String> failing = new TreeSet<>();
         for (NodeDuties node : control.nodes()) {
@@ -56,6 +56,18 @@ final class ControlAlerts {
             }
         }
         return alerts;
+    }
+
+    private static Alert of(Recovery recovery) {
+        Alert.Variant variant =
+                switch (recovery.outcome()) {
+                    case BACKUP_RESTORED -> Alert.Variant.RESTORED;
+                    case INCOMPLETE -> Alert.Variant.INCOMPLETE;
+                    case RECOVERED -> Alert.Variant.USUAL;
+                    case NODE_RESTORED -> Alert.Variant.INTACT;
+                };
+        return new Alert(
+                Kind.JOURNAL_WENT_BACK, "", recovery.foundMs(), List.of(), recovery.reason(), variant, List.of());
     }
 
     private static Alert of(Kind kind, String node, long sinceMs, String cause) {

@@ -2,8 +2,6 @@ package org.steelworks.ops.node.wiring;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,13 +12,13 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.steelworks.core.database.ClusterId;
 import org.steelworks.core.database.JournalRows;
-import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.JobEvent;
 import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.node.ControlPeer;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.core.witness.Fact;
 import org.steelworks.core.witness.FactFolder;
+import org.steelworks.core.witness.JobFolders;
 import org.steelworks.core.witness.JournalSite;
 import org.steelworks.core.witness.Witness;
 import org.steelworks.core.witness.WitnessLink.Address;
@@ -40,9 +38,15 @@ final class NodeWitnesses implements JournalSite {
         this.system = guardian.getSystem();
         this.settings = settings;
         this.jobs = settings.jobs();
-        spawn(guardian, OF_NODE, FactFolder.in(settings.dir()), Witness.Listener.NONE);
-        if (jobs.witnessDirs().contains(jobs.dir())) {
+        boolean jobsHaveWitness = jobs.witnessDirs().contains(jobs.dir());
+        spawn(
+                guardian,
+                OF_NODE,
+                FactFolder.in(settings.dir()),
+                jobsHaveWitness ? Witness.Listener.NONE : this::noteFolder);
+        if (jobsHaveWitness) {
             spawn(guardian, OF_JOBS, copies.facts(), fact -> {
+                noteFolder(fact);
                 if (fact.key().equals(Fact.MARK)) {
                     ClusterId.copy(settings.dir(), jobs.dir());
                 } else if (jobs.replicated()) {
@@ -50,6 +54,10 @@ final class NodeWitnesses implements JournalSite {
                 }
             });
         }
+    }
+
+    private void noteFolder(Fact fact) {
+        JobFolders.note(jobs.dir(), cluster(), fact);
     }
 
     private void spawn(ActorContext<?> guardian, String name, FactFolder facts, Witness.Listener listener) {
@@ -89,13 +97,8 @@ final class NodeWitnesses implements JournalSite {
     }
 
     @Override
-    public List<String> jobFolders() throws IOException {
-        return Files.isDirectory(jobs.dir())
-                ? Disk.list(jobs.dir()).stream()
-                        .map(Path::getFileName)
-                        .map(Path::toString)
-                        .toList()
-                : List.of();
+    public JobFolders jobFolders() throws IOException {
+        return JobFolders.read(jobs.dir(), cluster());
     }
 
     @Override

@@ -48,6 +48,39 @@ class ControlAlertsTest {
                 .isEmpty();
     }
 
+    private static String headline(String language, long knownUntilMs, Recovery.Kind... kinds) {
+        Recovery recovery = Recovery.at(NOW_MS).knownUntil(knownUntilMs);
+        for (Recovery.Kind kind : kinds) {
+            recovery = recovery.with(kind, List.of("name"));
+        }
+        SchedulerNotice.Journal journal = new SchedulerNotice.Journal("", 1, recovery, List.of());
+        Alert alert = ControlAlerts.decide(new ControlPlane("node-1", true, journal, List.of()), NOW_MS)
+                .get(0);
+        assertThat(alert.kind()).isEqualTo(Alert.Kind.JOURNAL_WENT_BACK);
+        return new AlertMessages(language).description(alert);
+    }
+
+    @Test
+    void shouldSayInTheHeadlineWhatMayBeLost() {
+        String returned = "revoked tokens and deleted jobs may have returned";
+        String recovered = "every change that the control nodes remember was recovered";
+
+        assertThat(headline("en", 5, Recovery.Kind.JOBS, Recovery.Kind.REVOCATIONS))
+                .contains(recovered);
+        assertThat(headline("en", 5, Recovery.Kind.JOBS, Recovery.Kind.BACKUP)).contains("from a backup", returned);
+        assertThat(headline("zh", 0, Recovery.Kind.BACKUP)).contains("已吊销的令牌");
+        assertThat(headline("en", 0, Recovery.Kind.RESTORED_NODE))
+                .contains("A control node was restored")
+                .doesNotContain("back in time");
+        assertThat(headline("en", 5, Recovery.Kind.RESTORED_NODE)).contains(recovered);
+        assertThat(headline("en", 0, Recovery.Kind.RESTORED_NODE, Recovery.Kind.REVOCATIONS))
+                .contains(recovered);
+        for (Recovery.Kind loss :
+                List.of(Recovery.Kind.LATER_FOLDERS, Recovery.Kind.UNKNOWN_FOLDERS, Recovery.Kind.LOST_JOBS)) {
+            assertThat(headline("en", 5, Recovery.Kind.JOBS, loss)).contains("not fully recovered", returned);
+        }
+    }
+
     @Test
     void shouldReportANodeOnceIfBothOfItsWitnessesFail() {
         WitnessLink.Problem problem = new WitnessLink.Problem("node-2", NOW_MS - 30_000, "full");
