@@ -8,8 +8,8 @@ import java.sql.Statement;
 
 /**
  * Checks the health of the journal's database, so that an outage is detected before the next job change. Each check
- * also renews a lease that names the journal's owner, so that schedulers of two clusters detect each other. Blocks for
- * a few seconds at most.
+ * also renews a lease that names the journal's owner, so that schedulers of two clusters detect each other, and repairs a
+ * {@linkplain JournalSequence stale sequence}. Blocks for a few seconds at most.
  */
 public final class JournalProbe {
     /** The single-row table that holds the lease. */
@@ -20,6 +20,9 @@ public final class JournalProbe {
 
     /** The failure of a database that is empty. */
     public static final String NO_TABLES = "has no tables";
+
+    /** Begins the failure that only the database's administrator can repair. */
+    public static final String STALE_SEQUENCE = "has a sequence that is behind its rows";
 
     /** The lease expiry condition. The owner renews its lease every 5 s. */
     private static final String EXPIRED = "seen < now() - interval '20 seconds'";
@@ -53,10 +56,19 @@ public final class JournalProbe {
             }
             statement.setLong(1, fence);
             statement.setString(2, node);
-            return statement.executeUpdate() == 1 ? "" : "is kept by another job scheduler";
+            return statement.executeUpdate() == 1 ? repairSequence(connection) : "is kept by another job scheduler";
         } catch (SQLException e) {
             return "is unavailable: " + DatabaseErrorText.of(e);
         }
+    }
+
+    private static String repairSequence(Connection connection) throws SQLException {
+        String statement = JournalSequence.repair(connection);
+        return statement.isEmpty()
+                ? ""
+                : STALE_SEQUENCE
+                        + ", as after logical replication, and this user may not advance it. Let its owner run: "
+                        + statement;
     }
 
     /** Returns the node that holds an unexpired lease, or an empty string if there is none. */
@@ -76,7 +88,7 @@ public final class JournalProbe {
     public static String checkBeforeOpening(Database database, boolean createTables) {
         try (Connection connection = database.connect()) {
             if (JournalSchema.missing(connection, database).isEmpty()) {
-                return "";
+                return repairSequence(connection);
             } else if (!createTables) {
                 return NO_TABLES;
             }

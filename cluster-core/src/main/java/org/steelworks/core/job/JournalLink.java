@@ -506,6 +506,8 @@ final class JournalLink {
     private JobAnswer.Refused refused(String message) {
         if (takenOver) {
             return new JobAnswer.Refused(JobAnswer.Cause.UNAVAILABLE, message, "Ask that scheduler's node");
+        } else if (outageReason.english().contains(JournalProbe.STALE_SEQUENCE)) {
+            return new JobAnswer.Refused(JobAnswer.Cause.UNAVAILABLE, message, "Run that statement, then try again");
         }
         return new JobAnswer.Refused(
                 JobAnswer.Cause.UNAVAILABLE,

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.database.Database;
+import org.steelworks.core.database.JournalProbe;
 import org.steelworks.core.database.JournalSchema;
 import org.steelworks.core.testkit.Faults;
 
@@ -143,6 +144,99 @@ class PostgresSystemTest {
                     .until(() -> scheduler.state(run.job()) == JobState.SUCCEEDED);
             assertThat(((JobAnswer.Accepted) scheduler.submit("two")).created()).isTrue();
             assertThat(scheduler.awaitLaunch().job()).isNotEqualTo(run.job());
+        }
+    }
+
+    /** Creates a journal whose rows have the numbers 1 to 500, and whose sequence starts anew, as in a logical replica. */
+    private String staleJournal(String schema) throws SQLException {
+        executeSql("CREATE SCHEMA " + schema);
+        String url = server.url() + "?currentSchema=" + schema;
+        JournalSchema.ensure(database(url));
+        executeSql("INSERT INTO " + schema + ".event_journal (ordering, persistence_id, sequence_number, writer,"
+                + " write_timestamp, adapter_manifest, event_ser_id, event_ser_manifest, event_payload) SELECT n, 'old', n, '', 0,"
+                + " '', 0, '', '' FROM generate_series(1, 500) n ON CONFLICT DO NOTHING");
+        executeSql("ALTER SEQUENCE " + schema + ".event_journal_ordering_seq RESTART");
+        return url;
+    }
+
+    private long nextNumber(String schema) throws SQLException {
+        try (Connection connection = server.connect();
+                Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery("SELECT nextval('" + schema + ".event_journal_ordering_seq')")) {
+            row.next();
+            return row.getLong(1);
+        }
+    }
+
+    @Test
+    void shouldRepairAStaleSequenceAtTheStartAndWhileRunning() throws Exception {
+        try (SchedulerFixture scheduler = new SchedulerFixture(config(staleJournal("replica")), folder)) {
+            awaitAccepted(scheduler, "one");
+
+            executeSql("ALTER SEQUENCE replica.event_journal_ordering_seq RESTART");
+
+            awaitAccepted(scheduler, "two");
+            assertThat(nextNumber("replica")).isGreaterThan(500);
+        }
+    }
+
+    private static void awaitAccepted(SchedulerFixture scheduler, String key) {
+        Awaitility.await()
+                .atMost(SchedulerFixture.DEADLINE)
+                .until(() -> scheduler.submit(key) instanceof JobAnswer.Accepted);
+    }
+
+    @Test
+    void shouldNeverMoveASequenceBack() throws Exception {
+        Database database = database(staleJournal("ahead"));
+        CompletableFuture<String> waiting;
+        try (Connection otherNode = server.connect();
+                Statement statement = otherNode.createStatement()) {
+            otherNode.setAutoCommit(false);
+            statement.execute("LOCK TABLE ahead.event_journal IN ROW EXCLUSIVE MODE");
+            waiting = CompletableFuture.supplyAsync(() -> JournalProbe.checkBeforeOpening(database, false));
+            Awaitility.await().atMost(SchedulerFixture.DEADLINE).until(() -> {
+                try (ResultSet locks = statement.executeQuery("SELECT 1 FROM pg_locks WHERE NOT granted")) {
+                    return locks.next() || waiting.isDone();
+                }
+            });
+            statement.execute("SELECT setval('ahead.event_journal_ordering_seq', 9000, false)");
+            otherNode.commit();
+        }
+        waiting.join();
+
+        assertThat(JournalProbe.checkBeforeOpening(database, false)).isEmpty();
+        assertThat(nextNumber("ahead")).isGreaterThan(9000);
+    }
+
+    @Test
+    void shouldRepairASequenceInTheHealthCheck() throws Exception {
+        assertThat(JournalProbe.renewLease(database(staleJournal("idle")), 1, "node", 1, 0))
+                .isEmpty();
+
+        assertThat(nextNumber("idle")).isEqualTo(501);
+    }
+
+    @Test
+    void shouldNameTheStatementIfTheUserMayNotRepairTheSequence() throws Exception {
+        String url = staleJournal("guarded");
+        executeSql(
+                "CREATE ROLE clerk LOGIN; GRANT USAGE ON SCHEMA guarded TO clerk; GRANT ALL ON ALL TABLES IN SCHEMA guarded"
+                        + " TO clerk; GRANT USAGE ON ALL SEQUENCES IN SCHEMA guarded TO clerk");
+        Config clerk =
+                ConfigFactory.parseString("steel.jobs.database.user = clerk").withFallback(config(url));
+        String statement =
+                "SELECT setval('guarded.event_journal_ordering_seq', (SELECT max(ordering) FROM guarded.event_journal))";
+
+        try (SchedulerFixture scheduler = new SchedulerFixture(clerk, folder)) {
+            scheduler.awaitNotice(notice -> notice.reason().english().contains(statement));
+            JobAnswer.Refused refused = (JobAnswer.Refused) scheduler.submit("one");
+            assertThat(refused.reason()).contains(statement);
+            assertThat(refused.hint()).startsWith("Run that statement");
+
+            executeSql(statement);
+
+            awaitAccepted(scheduler, "one");
         }
     }
 
