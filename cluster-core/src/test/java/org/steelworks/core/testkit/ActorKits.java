@@ -3,6 +3,8 @@ package org.steelworks.core.testkit;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.awaitility.Awaitility;
 
@@ -48,7 +50,7 @@ public final class ActorKits {
     }
 
     /** Creates a cluster node on a free loopback port. It has not joined a cluster yet. */
-    public static ActorTestKit clusterNode(String name) {
+    public static ActorTestKit clusterNode(String name, String... roles) {
         return create(
                 name,
                 ConfigFactory.parseString(
@@ -57,6 +59,7 @@ public final class ActorKits {
                                 pekko.remote.artery.canonical { hostname = 127.0.0.1, port = 0 }
                                 pekko.cluster.jmx.multi-mbeans-in-same-jvm = on
                                 """)
+                        .withFallback(ConfigFactory.parseMap(Map.of("pekko.cluster.roles", List.of(roles))))
                         .withFallback(ConfigFactory.load()));
     }
 }

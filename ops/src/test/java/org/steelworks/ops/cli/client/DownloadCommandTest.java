@@ -28,6 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.checkpoint.huggingface.MergedAdapterFile;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
@@ -52,7 +54,9 @@ import org.steelworks.ops.node.http.RunningServer;
 import org.steelworks.ops.run.files.AuditFile;
 import org.steelworks.ops.run.start.RunLicence;
 import org.steelworks.ops.run.start.RunTokenizer;
+import org.steelworks.ops.testkit.RandomFiles;
 import org.steelworks.ops.testkit.TinyModel;
+import org.steelworks.ops.transfer.download.DownloadProtocol;
 
 /** Tests {@code steel download} against a server with fake runs. Each test writes the job's output files itself. */
 @Timeout(120)
@@ -256,6 +260,9 @@ class DownloadCommandTest {
         Map<String, String> onNode = digests(run.dir());
         CliRun download = download(run);
         assertDownloaded(download, exportDigests(run.dir()));
+        assertThat(Files.mismatch(out.resolve("model.safetensors"), run.dir().resolve("model/model.safetensors")))
+                .as("the checkpoint holds this model, which has more than sixteen blocks")
+                .isEqualTo(-1);
         assertThat(download.err()).contains("step 20", "has no tokenizer", "has not finished");
         assertThat(download.out().strip()).isEqualTo(out.toString());
         assertThat(digests(run.dir())).isEqualTo(onNode);
@@ -435,5 +442,27 @@ class DownloadCommandTest {
                 .isEqualTo(exportDigests(
                         run.dir().resolve("1-sft"), "--name", run.job().value()));
         assertThat(job.resolve("2-eval/m/results_1.json")).hasContent("{}");
+    }
+
+    @ParameterizedTest
+    // The archive ends inside a block, at its end, and with an end marker that spans two blocks.
+    @ValueSource(ints = {1001, -1536, -1024})
+    void shouldResumeInALateBlockAndDeliverEveryByte(int remainder) throws Exception {
+        int block = DownloadProtocol.BLOCK_BYTES;
+        RunRequest run = submit(EVAL);
+        Path results = run.dir().resolve("results");
+        // The second file's header is the first record of a block. The rest needs three rounds of prefetching.
+        RandomFiles.write(results.resolve("m/results_1.json"), 3 * block - 512);
+        RandomFiles.write(results.resolve("m/samples_1.jsonl"), 14 * block + remainder);
+        finish(run);
+
+        try (FaultyRelay relay = new FaultyRelay(server.url(), Fault.CUT, 3L * block + 100_000, 1, () -> null)) {
+            CliRun download = download(run, relay);
+
+            assertThat(download.exitCode()).as(download.err()).isZero();
+            assertThat(download.err()).contains("the download resumes").doesNotContain("damaged");
+            assertThat(relay.relayedBytes()).isLessThan(18L * block);
+        }
+        RandomFiles.assertSameFiles(out, results);
     }
 }

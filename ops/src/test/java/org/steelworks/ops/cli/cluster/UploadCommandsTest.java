@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
@@ -25,13 +26,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.checkpoint.huggingface.MergedAdapterFile;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.Steel;
+import org.steelworks.ops.cli.TinyLora;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.node.http.RunningServer;
+import org.steelworks.ops.run.identity.UploadId;
+import org.steelworks.ops.testkit.RandomFiles;
 import org.steelworks.ops.testkit.TinyModel;
+import org.steelworks.ops.transfer.upload.UploadReferences;
 import org.steelworks.ops.transfer.upload.UploadReplicator;
 import org.steelworks.ops.transfer.upload.UploadStore;
 import org.steelworks.ops.transfer.upload.Uploads;
@@ -238,7 +246,7 @@ class UploadCommandsTest {
 
     @Test
     void resumesWhenTheConnectionBreaks() throws Exception {
-        byte[] content = new byte[12 << 20];
+        byte[] content = new byte[(12 << 20) + 1001];
         new Random(1).nextBytes(content);
         Files.write(recipe.resolveSibling("shards/large.dat"), content);
         AtomicLong sent = new AtomicLong();
@@ -253,6 +261,37 @@ class UploadCommandsTest {
         assertThat(sent.get())
                 .as("bytes sent; starting again would take 22 MiB")
                 .isLessThan(18 << 20);
+    }
+
+    @Test
+    void uploadsEveryFileOfAMergedQloraModel() throws IOException {
+        Path base = TinyModel.write(folder.resolve("base"));
+        Path run = TinyLora.writeRun(folder.resolve("run"), base, 1, LoraSpec.BaseFormat.NF4);
+        Path merged = folder.resolve("merged");
+        Steel.ok("export", run, "--out", merged);
+
+        String job = ok(steel("submit", recipe, "--set", "model.init=" + merged));
+
+        Path uploaded = Path.of(recipeOf(job).replaceFirst("(?s).*init: \"([^\"]*)\".*", "$1"));
+        assertThat(uploaded).isNotEqualTo(merged);
+        assertThat(uploaded.resolve(MergedAdapterFile.FILE)).exists();
+        RandomFiles.assertSameFiles(uploaded, merged);
+    }
+
+    @Test
+    void findsTheJobsOfAnUploadOnEveryPage() throws IOException {
+        List<JobId> jobs = new ArrayList<>();
+        for (int i = 0; i < 7; i++) {
+            jobs.add(new JobId(ok(steel("submit", recipe))));
+        }
+        UploadId upload = UploadId.findAll(shardsOf(jobs.get(0).value()).toString())
+                .iterator()
+                .next();
+
+        assertThat(new UploadReferences(server.system(), server.scheduler, 2)
+                        .find()
+                        .get(upload))
+                .containsExactlyInAnyOrderElementsOf(jobs);
     }
 
     /** Forwards connections to the server, and closes each one after {@code maxBytes} request bytes. */

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
+import org.steelworks.checkpoint.huggingface.MergedAdapterFile;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.checkpoint.store.DirectoryStore;
@@ -19,6 +20,7 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.cli.TinyLora;
@@ -164,5 +166,18 @@ class RunInputSnapshotTest {
         flipWeightBit(base);
         TuningRun.prepare(readRecipe(base, run).training(), run);
         assertThat(initialWeights(run)).hasSameBinaryContentAs(ORIGINAL);
+    }
+
+    @Test
+    void shouldCopyTheMergedAdaptersOfAQloraModel() throws IOException {
+        Path merged = folder.resolve("models/merged");
+        Steel.ok(
+                "export",
+                TinyLora.writeRun(folder.resolve("qlora"), base, 1, LoraSpec.BaseFormat.NF4),
+                "--out",
+                merged);
+
+        assertThat(createRun(merged, "run").resolve("start").resolve(MergedAdapterFile.FILE))
+                .hasSameBinaryContentAs(merged.resolve(MergedAdapterFile.FILE));
     }
 }

@@ -216,10 +216,10 @@ class MirrorSafetyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"no-put, create", "no-head, read", "no-delete, delete", "plain, upload large"})
+    @CsvSource({"no-put, create", "no-head, read", "no-delete, delete", "no-parts, upload large"})
     void theProbeNamesTheOperationThatIsRefused(String bucket, String verb) {
         MirrorProbe probe = new MirrorProbe(
-                new Mirror(new S3Url(bucket, "run"), dir, dir), bucket.equals("plain") ? Long.MAX_VALUE : 0);
+                new Mirror(new S3Url(bucket, "run"), dir, dir), bucket.equals("no-parts") ? Long.MAX_VALUE : 0);
 
         assertThatThrownBy(() -> probe.run(server.settings()))
                 .hasMessageContainingAll("s3://" + bucket + "/run", "cannot " + verb + " objects");

@@ -3,7 +3,6 @@ package org.steelworks.ops.transfer.standby;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -186,7 +185,10 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
         }
         for (ControlPeer peer : peers) {
             if (!uncompared.containsKey(peer)) {
-                attempt(LISTING, () -> uncompared.put(peer, new ArrayDeque<>(allRuns(catchUp.folderOf(peer)))));
+                attempt(
+                        LISTING,
+                        () -> uncompared.put(
+                                peer, new ArrayDeque<>(catchUp.folderOf(peer).allRuns())));
             }
             Deque<String> runs = uncompared.getOrDefault(peer, new ArrayDeque<>());
             for (int i = 0; i < COMPARED_RUNS_PER_POLL && !runs.isEmpty(); i++) {
@@ -245,7 +247,7 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
     /** Copies a few inactive runs per poll, so that active runs are not delayed for long. */
     private void copyInactive(Source source, FolderCopy copy) throws IOException {
         if (inactiveRuns.isEmpty() && System.nanoTime() - lastRescanNs >= RESCAN_INTERVAL_NS) {
-            inactiveRuns.addAll(allRuns(source));
+            inactiveRuns.addAll(source.allRuns());
             lastRescanNs = System.nanoTime();
         }
         for (int i = 0; i < INACTIVE_RUNS_PER_POLL && !inactiveRuns.isEmpty(); i++) {
@@ -255,14 +257,6 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
                 return;
             }
         }
-    }
-
-    private static List<String> allRuns(Source source) throws IOException {
-        List<String> runs = new ArrayList<>();
-        for (List<String> page = source.runs(""); !page.isEmpty(); page = source.runs(page.get(page.size() - 1))) {
-            runs.addAll(page);
-        }
-        return runs;
     }
 
     /** Returns whether the step succeeded. */

@@ -14,8 +14,13 @@ import org.steelworks.ops.transfer.upload.UploadRefused.Reason;
  *
  * @param channel the partial file, locked by the caller
  */
-record IncomingFile(FileChannel channel, String sha256, long bytes, FreeSpace space) {
-    private static final long SPACE_CHECK_INTERVAL_BYTES = 64 << 20;
+record IncomingFile(FileChannel channel, String sha256, long bytes, SpaceCheck space, long checkIntervalBytes) {
+    static final long SPACE_CHECK_INTERVAL_BYTES = 64 << 20;
+
+    /** Fails unless the disk has room for that many more bytes. */
+    interface SpaceCheck {
+        void require(long bytes) throws IOException;
+    }
 
     /** Appends the rest of the content, checks the hash of the whole file and forces it to the disk. */
     void complete(InputStream remainingContent) throws IOException {
@@ -48,7 +53,7 @@ record IncomingFile(FileChannel channel, String sha256, long bytes, FreeSpace sp
         while (position < bytes) {
             if (position >= nextSpaceCheck) {
                 space.require(bytes - position);
-                nextSpaceCheck = position + SPACE_CHECK_INTERVAL_BYTES;
+                nextSpaceCheck = position + checkIntervalBytes;
             }
             int read = read(remainingContent, buffer, position);
             if (digest != null) {

@@ -32,9 +32,13 @@ import org.steelworks.ops.transfer.upload.UploadRefused.Reason;
  * Finds the jobs that still need uploads. A job needs an upload if it has not succeeded and references the upload in
  * its recipe or added data. The result is based on the job journal, so it is valid across restarts. Methods block.
  */
-public record UploadReferences(ActorSystem<?> system, ActorRef<JobScheduler.Command> scheduler) {
+public record UploadReferences(ActorSystem<?> system, ActorRef<JobScheduler.Command> scheduler, int pageSize) {
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(10);
     private static final int PAGE_SIZE = 200;
+
+    public UploadReferences(ActorSystem<?> system, ActorRef<JobScheduler.Command> scheduler) {
+        this(system, scheduler, PAGE_SIZE);
+    }
 
     /**
      * Returns the jobs that need each upload.
@@ -46,7 +50,7 @@ public record UploadReferences(ActorSystem<?> system, ActorRef<JobScheduler.Comm
         Optional<JobId> next = Optional.empty();
         do {
             JobId after = next.orElse(null);
-            JobAnswer answer = ask(replyTo -> new JobScheduler.ListJobs(after, PAGE_SIZE, replyTo));
+            JobAnswer answer = ask(replyTo -> new JobScheduler.ListJobs(after, pageSize, replyTo));
             if (!(answer instanceof JobAnswer.Listed page)) {
                 throw unavailable();
             }

@@ -234,7 +234,8 @@ public final class UploadStore {
                 return claim(space, part, offset);
             });
             try (channel) {
-                new IncomingFile(channel, sha256, bytes, freeSpace).complete(remainingContent);
+                new IncomingFile(channel, sha256, bytes, freeSpace::require, IncomingFile.SPACE_CHECK_INTERVAL_BYTES)
+                        .complete(remainingContent);
                 withLock(upload.space(), space -> {
                     space.touch(upload.id(), clock.instant());
                     return Disk.rename(part, space.verifiedFile(upload.id(), sha256, bytes));

@@ -27,6 +27,7 @@ import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
 import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.Manifest;
+import org.steelworks.checkpoint.huggingface.MergedAdapterFile;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.bucket.Bucket;
@@ -45,11 +46,14 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.ops.node.process.TestSettings;
+import org.steelworks.ops.testkit.RandomFiles;
 import org.steelworks.ops.testkit.TinyModel;
+import org.steelworks.ops.transfer.range.FileRanges;
 
 class RunCopiesTest {
     private static final RunId RUN = new RunId("copied");
@@ -68,6 +72,9 @@ class RunCopiesTest {
     @BeforeEach
     void startFileHost() throws IOException {
         Path init = TinyModel.write(dir.resolve("model"));
+        RandomFiles.write(init.resolve(MergedAdapterFile.FILE), 3 * FileRanges.CHUNK_BYTES + 1001);
+        RandomFiles.write(init.resolve("whole-chunks.txt"), 3 * FileRanges.CHUNK_BYTES);
+        RandomFiles.write(init.resolve("empty.txt"), 0);
         ModelSpec model = ModelImport.readSpec(init);
         setup = new RunSetup(
                 RUN,
@@ -80,6 +87,10 @@ class RunCopiesTest {
                 0);
         buckets = BucketPlan.of(ParameterTable.of(model)).buckets();
         stateBytes = 12L * buckets.stream().mapToInt(Bucket::length).sum();
+        assertThat(buckets)
+                .as("a bucket has more than three chunks and a partial one")
+                .anyMatch(bucket -> 12 * bucket.length() > 3 * FileRanges.CHUNK_BYTES
+                        && 12 * bucket.length() % FileRanges.CHUNK_BYTES > 0);
         publish(1);
         kit.spawn(RunFilesHost.create(RUN, Path.of(setup.checkpoints()), setup.init()));
     }
@@ -129,6 +140,26 @@ class RunCopiesTest {
             assertThat(Path.of(copies.withLocalPaths(setup).init()).resolve(file.getFileName()))
                     .hasSameBinaryContentAs(file);
         }
+    }
+
+    @Test
+    void shouldSendEveryChunkOfASavedPart() throws Exception {
+        RunCopies copies = copies(0);
+        // This waits until the host is registered.
+        fetch(copies, plan(1, 8, Base.initial()), 0);
+        String name = CheckpointMetadata.temporaryFolder(2) + "/part";
+        // A stream asks for 32 chunks at a time.
+        Path part = RandomFiles.write(
+                Path.of(copies.withLocalPaths(setup).checkpoints(), name), 100 * FileRanges.CHUNK_BYTES + 1001);
+        Path original = Files.copy(part, dir.resolve("original"));
+        Member member = new Member(new WorkerId("m0", 0), 1);
+
+        copies.send(new WorkerProtocol.Saved(RUN, member, 1, 2, 2, "part", Files.size(part), List.of()))
+                .toCompletableFuture()
+                .get();
+
+        assertThat(Files.mismatch(Path.of(setup.checkpoints(), name), original)).isEqualTo(-1);
+        assertThat(part).doesNotExist();
     }
 
     private RunCopies copies(int machine) throws IOException {

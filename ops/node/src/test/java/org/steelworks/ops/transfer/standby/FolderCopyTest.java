@@ -10,6 +10,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -18,6 +21,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.checkpoint.huggingface.MergedAdapterFile;
 import org.steelworks.ops.run.files.Replication;
 import org.steelworks.ops.run.folder.FolderLock;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Change;
@@ -275,5 +281,65 @@ class FolderCopyTest {
                 .isTrue();
         assertThat(tracker.of(folder.resolve("elsewhere")).isReplicated(9, true))
                 .isTrue();
+    }
+
+    @Test
+    void shouldCopyAndResumeFilesOfManyPieces() throws IOException {
+        int piece = JobsFolder.MAX_READ_BYTES;
+        byte[] weights = bytes(5 * piece + 1001, 1);
+        write("start/" + MergedAdapterFile.FILE, bytes(3 * piece + 1001, 2));
+        write("start/model.safetensors", bytes(3 * piece, 3));
+        write("checkpoints/step-00000010/part-0.safetensors", weights);
+        Path interrupted =
+                Files.createDirectories(ours.resolve(RUN + "/checkpoints/step-00000010" + FolderCopy.TEMP_SUFFIX));
+        Path kept = Files.createLink(
+                folder.resolve("link"),
+                Files.write(interrupted.resolve("part-0.safetensors"), Arrays.copyOf(weights, 2 * piece + 77)));
+
+        copyAll();
+
+        assertThat(files(ours).equals(files(remoteDir))).isTrue();
+        assertThat(Files.size(kept)).as("the interrupted copy was continued").isEqualTo(weights.length);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // the distance of a rewritten byte from the end of the copy, the number of such bytes, and the repair
+        "1, 1, true",
+        "65536, 1, true",
+        "262144, 262144, true",
+        "262145, 262145, false"
+    })
+    void shouldRepairALogInPlaceOnlyIfNoMoreThanItsTailDiffers(int distance, int changed, boolean inPlace)
+            throws IOException {
+        int length = 3 * JobsFolder.MAX_READ_BYTES + 1001;
+        byte[] log = bytes(length + 500, 1);
+        Path local = Files.createDirectories(ours.resolve(RUN)).resolve("metrics.jsonl");
+        Path link = Files.createLink(folder.resolve("link"), Files.write(local, Arrays.copyOf(log, length)));
+        for (int i = 0; i < changed; i++) {
+            log[length - distance + i] ^= 1;
+        }
+        Path rewritten = write("metrics.jsonl", log);
+
+        copy.copyTopLevelFiles(RUN);
+
+        assertThat(Files.mismatch(local, rewritten)).isEqualTo(-1);
+        assertThat(Files.isSameFile(local, link)).isEqualTo(inPlace);
+    }
+
+    @Test
+    void shouldCopyEveryPageOfFilesAndListEveryPageOfRuns() throws IOException {
+        List<String> runs = new ArrayList<>(List.of(RUN));
+        for (int i = 0; i < 3 * JobsFolder.PAGE_SIZE + 5; i++) {
+            write("checkpoints/step-00000010/part-" + i, new byte[0]);
+            runs.add(Files.createDirectory(remoteDir.resolve("sft-" + (10_000 + i)))
+                    .getFileName()
+                    .toString());
+        }
+
+        copy.copySubfolders(RUN);
+
+        assertThat(files(ours).keySet()).isEqualTo(files(remoteDir).keySet());
+        assertThat(source.allRuns()).isEqualTo(runs);
     }
 }

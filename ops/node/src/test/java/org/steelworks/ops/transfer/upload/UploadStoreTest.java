@@ -8,17 +8,29 @@ import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.digest.Sha256;
 import org.steelworks.ops.run.identity.UploadId;
+import org.steelworks.ops.testkit.RandomFiles;
 import org.steelworks.ops.transfer.upload.UploadManifest.Entry;
 import org.steelworks.ops.transfer.upload.UploadRefused.Reason;
 
@@ -190,5 +202,100 @@ class UploadStoreTest {
         assertThat(store(0, Duration.ofDays(8)).expire(partial)).isTrue();
         assertThat(store(0, Duration.ofDays(14)).expire(complete)).isTrue();
         assertNothingStored();
+    }
+
+    private static String sha256(byte[] content) throws NoSuchAlgorithmException {
+        return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 3})
+    void receivesAFileOfManyBuffersAndResumesAfterEachBreak(int breaks) throws Exception {
+        int attempt = 3 * Sha256.BUFFER_BYTES + 1001;
+        byte[] content = RandomFiles.bytes((breaks + 1) * attempt, 1);
+        String sha256 = sha256(content);
+        UploadManifest manifest = UploadManifest.of(List.of(new Entry("a", content.length, sha256)));
+        UploadId id = store.declare(NAMESPACE, manifest, content.length).upload();
+
+        for (int i = 0; i < breaks; i++) {
+            int offset = i * attempt;
+            assertRefused(
+                    () -> store.receive(
+                            id, sha256, content.length, offset, new ByteArrayInputStream(content, offset, attempt)),
+                    Reason.BROKEN_OFF,
+                    "after " + (offset + attempt) + " of");
+        }
+        // Bytes beyond the declared size are not stored.
+        InputStream rest = new ByteArrayInputStream(Arrays.copyOfRange(content, breaks * attempt, content.length + 9));
+        store.receive(id, sha256, content.length, (long) breaks * attempt, rest);
+
+        Path stored = store.declare(NAMESPACE, manifest, content.length).path().resolve("a");
+        assertThat(Arrays.mismatch(Files.readAllBytes(stored), content)).isEqualTo(-1);
+    }
+
+    @Test
+    void checksTheSpaceForTheRestAfterEachInterval() throws Exception {
+        long interval = 2L * Sha256.BUFFER_BYTES;
+        byte[] content = RandomFiles.bytes((int) (3 * interval) + 1001, 1);
+        Path part = Files.write(dir.resolve("part"), Arrays.copyOf(content, 1000));
+        List<Long> required = new ArrayList<>();
+
+        try (FileChannel channel = FileChannel.open(part, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+            new IncomingFile(channel, sha256(content), content.length, required::add, interval)
+                    .complete(new ByteArrayInputStream(content, 1000, content.length));
+        }
+
+        assertThat(required).containsExactly(3 * interval + 1, 2 * interval + 1, interval + 1, 1L);
+    }
+
+    @Test
+    void acceptsAManifestAtEachLimitAndRefusesOneBeyondIt() throws IOException {
+        String longPath = ("d".repeat(204) + "/").repeat(4) + "f".repeat(204);
+        for (String path : List.of("é".repeat(127) + "a", longPath, "d/".repeat(15) + "f")) {
+            assertThat(abcManifest(path).entry(path)).isPresent();
+        }
+        assertRefused(() -> abcManifest("é".repeat(128)), Reason.INVALID, "over 255 bytes");
+        assertRefused(() -> abcManifest(longPath + "f"), Reason.INVALID, "longer than 1024 bytes");
+        assertRefused(() -> abcManifest("d/".repeat(16) + "f"), Reason.INVALID, "more than 16 levels");
+
+        String[] names = IntStream.range(0, 20_001).mapToObj(i -> "f" + i).toArray(String[]::new);
+        assertRefused(() -> abcManifest(names), Reason.INVALID, "has 20001 files");
+        UploadManifest largest = abcManifest(Arrays.copyOf(names, 20_000));
+        String json = new String(largest.json(), UTF_8);
+        String padded = " ".repeat((8 << 20) - json.length()) + json;
+        assertThat(UploadManifest.read(bytes(padded)).equals(largest)).isTrue();
+        assertRefused(() -> UploadManifest.read(bytes(padded + " ")), Reason.INVALID, "is larger than");
+    }
+
+    @Test
+    void receivesEightFilesOfATokenAtATime() throws Exception {
+        List<Entry> files = new ArrayList<>();
+        for (int i = 0; i < 9; i++) {
+            files.add(new Entry("f" + i, 1, sha256(String.valueOf(i).getBytes(UTF_8))));
+        }
+        UploadManifest manifest = UploadManifest.of(files);
+
+        receiveDuringTheEarlierOnes(store.declare(NAMESPACE, manifest, 9).upload(), files, 0);
+
+        assertThat(store.declare(NAMESPACE, manifest, 9).missing())
+                .extracting(UploadState.Missing::file)
+                .containsExactly(files.get(8));
+    }
+
+    private void receiveDuringTheEarlierOnes(UploadId id, List<Entry> files, int index) throws UploadRefused {
+        store.receive(id, files.get(index).sha256(), 1, 0, new FilterInputStream(bytes(String.valueOf(index))) {
+            @Override
+            public int read(byte[] into, int offset, int length) throws IOException {
+                if (index < 7) {
+                    receiveDuringTheEarlierOnes(id, files, index + 1);
+                } else {
+                    assertRefused(
+                            () -> store.receive(id, files.get(8).sha256(), 1, 0, bytes("8")),
+                            Reason.CONFLICT,
+                            "under way");
+                }
+                return super.read(into, offset, length);
+            }
+        });
     }
 }

@@ -47,7 +47,7 @@ record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongCon
     }
 
     String multipart(long offset, long length, long minPartBytes) throws IOException {
-        long partBytes = Math.max(minPartBytes, (length + MAX_PARTS - 1) / MAX_PARTS);
+        long partBytes = partBytes(length, minPartBytes);
         CompletedPart[] parts = new CompletedPart[(int) ((length + partBytes - 1) / partBytes)];
         String uploadToken = UUID.randomUUID().toString();
         String uploadId = requests.send(url, client -> client.createMultipartUpload(create ->
@@ -64,6 +64,11 @@ record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongCon
             abort(uploadId);
             throw e;
         }
+    }
+
+    /** Returns the smallest part size of at least {@code minPartBytes} that needs no more parts than S3 allows. */
+    static long partBytes(long length, long minPartBytes) {
+        return Math.max(minPartBytes, (length + MAX_PARTS - 1) / MAX_PARTS);
     }
 
     private CompletedPart part(String uploadId, int number, long offset, long length) throws IOException {

@@ -12,10 +12,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.hub.HubName;
 
-/** Downloads a file of 2,500 bytes in requests of at most 1,000. */
+/** Downloads a file of 3,500 bytes in requests of at most 1,000. */
 @Timeout(60)
 class BlobDownloadTest {
-    private final byte[] weights = new byte[2500];
+    private final byte[] weights = new byte[3500];
 
     @TempDir
     Path dir;
@@ -51,13 +51,14 @@ class BlobDownloadTest {
 
     @Test
     void shouldRequestALargeFileInBoundedRanges() throws IOException {
-        assertThat(download(exchange -> false)).containsExactly("bytes=0-999", "bytes=1000-1999", "bytes=2000-2499");
+        assertThat(download(exchange -> false))
+                .containsExactly("bytes=0-999", "bytes=1000-1999", "bytes=2000-2999", "bytes=3000-3499");
     }
 
     @Test
     void shouldResumeWithinARange() throws IOException {
         assertThat(download(exchange -> LocalHub.send(exchange, weights, 900)))
-                .containsExactly("bytes=0-999", "bytes=900-1899", "bytes=1800-2499");
+                .containsExactly("bytes=0-999", "bytes=900-1899", "bytes=1800-2799", "bytes=2700-3499");
     }
 
     @Test

@@ -24,6 +24,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.assertj.core.api.AbstractThrowableAssert;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -35,11 +36,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.checkpoint.huggingface.MergedAdapterFile;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.ops.remote.hub.LocalHub.ChecksumSource;
 import org.steelworks.ops.remote.hub.LocalHub.RecordedRequest;
+import org.steelworks.ops.testkit.RandomFiles;
 
 @Timeout(60)
 class HubTest {
@@ -473,5 +476,51 @@ class HubTest {
         fetch(REPO_ID);
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(weightsLockFile())))
                 .isEqualTo("rw-rw-r--");
+    }
+
+    @Test
+    void downloadsAndResumesAFileOfManyBuffers() throws IOException {
+        // Each response breaks off in its fourth buffer.
+        int bytesPerResponse = (3 << 18) + 1001;
+        weights = RandomFiles.bytes(3 * bytesPerResponse + 77, 1);
+        files.put(WEIGHTS, weights);
+        server.push("main", FIRST_COMMIT, files);
+        server.fault =
+                exchange -> server.asksForWeights(exchange) && LocalHub.send(exchange, weights, bytesPerResponse);
+
+        assertComplete(fetch(REPO_ID));
+        assertThat(weightRangeHeaders())
+                .containsExactly(
+                        null,
+                        "bytes=" + bytesPerResponse + "-",
+                        "bytes=" + 2 * bytesPerResponse + "-",
+                        "bytes=" + 3 * bytesPerResponse + "-");
+    }
+
+    @Test
+    void fetchesTheMergedAdaptersOfAQloraModelEvenIfAnotherProgramLeftThemOut() throws IOException {
+        files.put(MergedAdapterFile.FILE, RandomFiles.bytes(5000, 1));
+        server.push("main", FIRST_COMMIT, files);
+        Path snapshot = fetch(REPO_ID);
+        assertComplete(snapshot);
+
+        for (String name : List.of(REPO_ID, REPO_ID + "@" + FIRST_COMMIT)) {
+            Files.delete(snapshot.resolve(MergedAdapterFile.FILE).toRealPath());
+            Files.delete(snapshot.resolve(MergedAdapterFile.FILE));
+            assertComplete(fetch(name));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {999, 1000, 1001, 3100})
+    void listsEveryFileOfALargeRepository(int count) throws IOException {
+        Map<String, byte[]> many = new HashMap<>();
+        IntStream.range(0, count).forEach(file -> many.put(file + ".jsonl", new byte[0]));
+        server.push("main", FIRST_COMMIT, many);
+
+        RemoteCommit commit = new RemoteCommit(
+                server.settings(folder), HubName.parse(REPO_ID).orElseThrow(), false, HubProgress.NONE);
+
+        assertThat(commit.allFileNames()).isEqualTo(many.keySet());
     }
 }

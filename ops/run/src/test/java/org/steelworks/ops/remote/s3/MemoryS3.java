@@ -2,6 +2,7 @@ package org.steelworks.ops.remote.s3;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -9,13 +10,18 @@ import java.net.InetSocketAddress;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 
 /**
- * An S3 server on loopback that keeps its objects in memory and checks no signature. It has no multipart uploads. A
+ * An S3 server on loopback that keeps its objects in memory and checks no signature. A
  * bucket's name selects a behaviour:
  *
  * <ul>
@@ -23,10 +29,13 @@ import java.util.zip.CRC32;
  *     OSS.
  *   <li>{@code ceph} accepts {@code If-Match} on a PUT only without quotes, as reported of Ceph RGW.
  *   <li>{@code no-put}, {@code no-delete} and {@code no-head} deny that method.
+ *   <li>{@code no-parts} has no multipart uploads.
+ *   <li>{@code paged} lists three objects at a time.
  * </ul>
  */
 public final class MemoryS3 implements AutoCloseable {
     private final NavigableMap<String, byte[]> objects = new ConcurrentSkipListMap<>();
+    private final Map<String, Map<Integer, byte[]>> partsByUpload = new HashMap<>();
     private final HttpServer server;
 
     public MemoryS3() {
@@ -68,8 +77,10 @@ public final class MemoryS3 implements AutoCloseable {
         String method = exchange.getRequestMethod();
         if (bucket.equalsIgnoreCase("no-" + method)) {
             fail(exchange, 403, "AccessDenied");
-        } else if (method.equals("POST")) {
+        } else if (method.equals("POST") && bucket.equals("no-parts")) {
             fail(exchange, 501, "NotImplemented");
+        } else if (method.equals("POST") || parameter(exchange, "uploadId") != null) {
+            multipart(exchange, path, body);
         } else if (method.equals("PUT")) {
             put(exchange, bucket, path, body);
         } else if (method.equals("DELETE")) {
@@ -100,16 +111,63 @@ public final class MemoryS3 implements AutoCloseable {
         }
     }
 
+    private void multipart(HttpExchange exchange, String path, byte[] body) throws IOException {
+        String upload = parameter(exchange, "uploadId");
+        if (upload == null) {
+            String id = "upload-" + partsByUpload.size();
+            partsByUpload.put(id, new HashMap<>());
+            reply(
+                    exchange,
+                    "<InitiateMultipartUploadResult><UploadId>" + id + "</UploadId></InitiateMultipartUploadResult>");
+        } else if (exchange.getRequestMethod().equals("PUT")) {
+            partsByUpload.get(upload).put(Integer.valueOf(parameter(exchange, "partNumber")), body);
+            exchange.getResponseHeaders().set("ETag", etag(body));
+            reply(exchange, 200, new byte[0]);
+        } else if (exchange.getRequestMethod().equals("POST")) {
+            ByteArrayOutputStream whole = new ByteArrayOutputStream();
+            Pattern.compile("<PartNumber>(\\d+)<")
+                    .matcher(new String(body, StandardCharsets.UTF_8))
+                    .results()
+                    .forEach(part -> whole.writeBytes(partsByUpload.get(upload).get(Integer.valueOf(part.group(1)))));
+            objects.put(path, whole.toByteArray());
+            reply(
+                    exchange,
+                    "<CompleteMultipartUploadResult><ETag>" + etag(objects.get(path))
+                            + "</ETag></CompleteMultipartUploadResult>");
+        } else {
+            reply(exchange, 204, new byte[0]);
+        }
+    }
+
     private void list(HttpExchange exchange, String bucket) throws IOException {
-        String prefix = bucket + "/" + exchange.getRequestURI().getQuery().replaceFirst(".*prefix=?([^&]*).*", "$1");
+        String prefix = bucket + "/" + Objects.toString(parameter(exchange, "prefix"), "");
+        List<Map.Entry<String, byte[]>> all =
+                List.copyOf(objects.subMap(prefix, prefix + Character.MAX_VALUE).entrySet());
+        int start = Integer.parseInt(Objects.toString(parameter(exchange, "continuation-token"), "0"));
+        int end = bucket.equals("paged") ? Math.min(start + 3, all.size()) : all.size();
         StringBuilder xml = new StringBuilder("<ListBucketResult><EncodingType>url</EncodingType>");
-        objects.subMap(prefix, prefix + Character.MAX_VALUE)
-                .forEach((path, bytes) -> xml.append("<Contents><Key>%s</Key><Size>%s</Size><ETag>%s</ETag></Contents>"
-                        .formatted(
-                                URLEncoder.encode(path.substring(bucket.length() + 1), StandardCharsets.UTF_8),
-                                bytes.length,
-                                etag(bytes))));
-        reply(exchange, 200, (xml + "</ListBucketResult>").getBytes(StandardCharsets.UTF_8));
+        for (Map.Entry<String, byte[]> object : all.subList(start, end)) {
+            xml.append("<Contents><Key>%s</Key><Size>%s</Size><ETag>%s</ETag></Contents>"
+                    .formatted(
+                            URLEncoder.encode(object.getKey().substring(bucket.length() + 1), StandardCharsets.UTF_8),
+                            object.getValue().length,
+                            etag(object.getValue())));
+        }
+        if (end < all.size()) {
+            xml.append("<IsTruncated>true</IsTruncated><NextContinuationToken>" + end + "</NextContinuationToken>");
+        }
+        reply(exchange, xml + "</ListBucketResult>");
+    }
+
+    /** Returns the value of a query parameter, or null. */
+    private static String parameter(HttpExchange exchange, String name) {
+        Matcher value = Pattern.compile("(?:^|&)" + name + "=([^&]*)")
+                .matcher(Objects.toString(exchange.getRequestURI().getQuery(), ""));
+        return value.find() ? value.group(1) : null;
+    }
+
+    private static void reply(HttpExchange exchange, String xml) throws IOException {
+        reply(exchange, 200, xml.getBytes(StandardCharsets.UTF_8));
     }
 
     private static void get(HttpExchange exchange, byte[] bytes) throws IOException {
