@@ -94,7 +94,7 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
             long reachedStep = Math.max(each.steps().from(), each.steps().to());
             if (each.participant().worker().equals(disputed.worker()) && reachedStep >= disputed.from()) {
                 long sinceMs = each.time().sinceMs();
-                TimeRange time = each.is(Trust.State.AUDITED) ? new TimeRange.Ended(sinceMs, sinceMs) : each.time();
+                TimeRange time = each.precedesCleanAudit() ? new TimeRange.Ended(sinceMs, sinceMs) : each.time();
                 return Work.of(each.with(dispute.steps()).with(time).with(dispute.standing()));
             }
         }
@@ -184,7 +184,7 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
         List<WorkSpan> next = new ArrayList<>();
         Map<String, Integer> lastAudited = new HashMap<>();
         for (WorkSpan each : spans().toList()) {
-            boolean vouched = each.is(Trust.State.UNCHECKED)
+            boolean vouched = each.isUndecided()
                     && passed.contains(each.participant().device());
             WorkSpan ended = vouched ? each.closedAt(step, nowMs).with(new Standing.Audited()) : each;
             if (ended.steps().affects(Long.MAX_VALUE)) {
@@ -199,12 +199,12 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
     }
 
     /**
-     * Joins a device's audited work to its earlier one, if no step lies between them.
+     * Joins a device's audited or revoked work to its earlier one, if no step lies between them.
      *
-     * @param lastAudited for each worker, the index of its last audited work in the list
+     * @param lastAudited for each worker, the index of its last such work in the list
      */
     private static void append(List<WorkSpan> list, Map<String, Integer> lastAudited, WorkSpan added) {
-        if (added.is(Trust.State.AUDITED)) {
+        if (added.precedesCleanAudit() && added.steps() instanceof StepRange.Closed) {
             String worker = added.participant().worker();
             Integer index = lastAudited.get(worker);
             if (index != null && added.continues(list.get(index))) {
@@ -227,21 +227,45 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
                 .filter(each -> each.steps().affects(step)));
     }
 
-    /** Marks the unchecked work that the findings concern, in the start too. The mark stays after a finding is lifted. */
+    /** Marks the work that the findings concern as doubtful or revoked, in the start too. The mark stays after a finding is lifted. */
     public DeviceHistory withFindings(List<Finding> findings) {
         return new DeviceHistory(
                 stored(spans().map(each -> judged(each, findings))),
                 start == null ? null : start.withFindings(findings));
     }
 
+    /**
+     * Revokes the audits of work that began before the run's own findings. It needs no answer from the cluster, which alone
+     * knows a device's last clean audit and its readmission.
+     */
+    public DeviceHistory withOwnFindings(List<Finding> findings) {
+        List<Finding> past = findings.stream()
+                .map(finding -> finding.withTimes(0, finding.foundMs() + 1))
+                .toList();
+        return changeAll(each -> each.is(Trust.State.AUDITED) ? judged(each, past) : each);
+    }
+
+    private DeviceHistory changeAll(UnaryOperator<WorkSpan> change) {
+        return new DeviceHistory(
+                stored(spans().map(change)),
+                start == null
+                        ? null
+                        : new Start(start.run(), start.step(), stored(start.spans().stream().map(change))));
+    }
+
+    /** A finding doubts only undecided work, so it sends no run back beyond a clean audit. */
     private static WorkSpan judged(WorkSpan work, List<Finding> findings) {
-        if (!work.is(Trust.State.UNCHECKED)) {
+        if (!work.isUndecided() && !work.is(Trust.State.AUDITED)) {
             return work;
         }
         return findings.stream()
-                .filter(finding -> finding.doubts(work))
+                .filter(finding -> work.isUndecided() && finding.doubts(work))
                 .findFirst()
                 .map(finding -> work.with(new Standing.Faulty(finding.job())))
+                .or(() -> findings.stream()
+                        .filter(finding -> finding.revokes(work))
+                        .findFirst()
+                        .map(finding -> work.with(new Standing.Revoked(finding.job()))))
                 .orElse(work);
     }
 
@@ -289,6 +313,11 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
     public List<Work> doubtfulWork() {
         return stored(spans().filter(each -> each.is(Trust.State.DOUBTFUL)
                 && each.steps().from() <= each.steps().to()));
+    }
+
+    /** Returns the run's own revoked work, without that of devices which finished no step. */
+    public List<Work> revokedWork() {
+        return stored(spans().filter(each -> each.isRevoked() && each.steps().from() <= each.steps().to()));
     }
 
     /** Returns the steps before the latest work that ended without an audit. A later finding may send the run back to them. */

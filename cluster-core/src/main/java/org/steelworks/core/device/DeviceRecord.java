@@ -145,15 +145,23 @@ public final class DeviceRecord {
     // ---- decisions
 
     /**
-     * Returns the events for a run's finding. A run repeats its findings after each restart, so a known or lifted one adds
+     * Returns the events for a run's finding. A run repeats its findings after each restart, so a known one adds
      * nothing.
      *
      * @param mayExclude whether the settings allow an automatic exclusion
      */
     public List<DeviceEvent> onFinding(Finding finding, boolean mayExclude, Collection<Present> present) {
         String device = finding.device();
-        if (finding.foundMs() <= readmittedMs.getOrDefault(device, -1L)) {
-            return List.of();
+        long liftedMs = readmittedMs.getOrDefault(device, -1L);
+        if (finding.foundMs() <= liftedMs) {
+            // A finding that a readmission has overtaken excludes nothing, but it still revokes the earlier audits.
+            boolean isKnown = findings.stream()
+                    .anyMatch(known -> known.proven()
+                            && known.device().equals(device)
+                            && (known.isOpen() || known.liftedMs() >= finding.foundMs()));
+            return isKnown || !finding.proven()
+                    ? List.of()
+                    : List.of(new DeviceEvent.Found(finding.withTimes(liftedMs, liftedMs)));
         }
         List<DeviceEvent> events = new ArrayList<>();
         if (findings.stream()

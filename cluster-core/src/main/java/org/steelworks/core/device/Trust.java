@@ -1,5 +1,6 @@
 package org.steelworks.core.device;
 
+import java.util.Optional;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.util.List;
 import org.steelworks.core.reason.Reason;
@@ -11,19 +12,22 @@ import org.steelworks.core.spec.Keyed;
  *
  * @param lastGoodStep for a doubtful step, the last step before the doubt. Otherwise 0
  * @param inherited whether the doubt concerns the run's start, so that computing its own steps again cannot lift it
- * @param devices the devices whose findings cause the doubt; see {@link Finding#device}. Empty for a dispute
+ * @param devices the devices whose findings cause the doubt, or have revoked audits; see {@link Finding#device}. Empty for a dispute
  */
 public record Trust(State state, Reason reason, long lastGoodStep, boolean inherited, List<String> devices) {
     /** The state of a run that has no record of its devices. */
     public static final Trust UNKNOWN = of(State.UNCHECKED, ReasonCode.TRUST_UNCHECKED.of(0));
 
     public enum State implements Keyed {
-        /** Clean audits cover the work of every device. */
+        /** Every device passed an audit after its work, and none has been found faulty. */
         AUDITED,
-        /** Nothing speaks against the step. This is the ordinary state of a run with one worker. */
+        /** Audits do not vouch for the step, and no finding doubts it. This is the ordinary state of a run with one worker. */
         UNCHECKED,
         DOUBTFUL
     }
+
+    /** An inclusive range of steps. */
+    public record Steps(long from, long to) {}
 
     public Trust {
         devices = List.copyOf(devices);
@@ -33,9 +37,36 @@ public record Trust(State state, Reason reason, long lastGoodStep, boolean inher
         return new Trust(state, reason, 0, false, List.of());
     }
 
+    /** Returns the state of an audited run whose folder cannot tell whether a finding concerns it. */
+    public static Trust unreviewed(String folder) {
+        return of(State.UNCHECKED, ReasonCode.TRUST_UNREVIEWED.of(folder));
+    }
+
     @JsonIgnore
     public boolean isDoubtful() {
         return state == State.DOUBTFUL;
+    }
+
+    /** Whether the steps are unchecked because a device that may have computed them was found faulty later. */
+    @JsonIgnore
+    public boolean isRevoked() {
+        return reason.is(ReasonCode.TRUST_START_REVOKED) || revokedSteps().isPresent();
+    }
+
+    /** Whether a finding or a dispute speaks against the steps. */
+    @JsonIgnore
+    public boolean isMarked() {
+        return isDoubtful() || isRevoked();
+    }
+
+    /** Returns the range of the run's own revoked steps. Empty if a doubt or the run's start decides the state. */
+    public Optional<Steps> revokedSteps() {
+        if (!reason.is(ReasonCode.TRUST_REVOKED) && !reason.is(ReasonCode.TRUST_REVOKED_UNKNOWN)) {
+            return Optional.empty();
+        }
+        List<Reason> arguments = reason.arguments();
+        return Optional.of(new Steps(
+                Long.parseLong(arguments.get(0).literal()), Long.parseLong(arguments.get(1).literal())));
     }
 
     /** Whether resuming the run computes the doubtful steps again. */

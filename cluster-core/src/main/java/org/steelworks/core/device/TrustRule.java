@@ -13,7 +13,7 @@ final class TrustRule {
 
     /** Returns the state that a run's own work gives a step. {@link Long#MAX_VALUE} stands for the newest step. */
     static Trust at(long step, List<WorkSpan> work) {
-        return doubt(step, work).orElseGet(() -> withoutDoubt(step, work));
+        return doubt(step, work).or(() -> revocation(step, work)).orElseGet(() -> withoutDoubt(step, work));
     }
 
     /** Returns the state of a step of a run that began with the weights of another run. */
@@ -26,7 +26,18 @@ final class TrustRule {
             return new Trust(Trust.State.DOUBTFUL, reason, 0, true, cause.devices());
         }
         Trust own = at(step, work);
-        return !own.isDoubtful() && inherited.stream().anyMatch(each -> each.is(Trust.State.UNCHECKED))
+        // A model from elsewhere names no devices, so every finding revokes it. That alone deserves no warning.
+        Optional<Trust> startRevoked = revocation(
+                Long.MAX_VALUE,
+                inherited.stream()
+                        .filter(each -> !(each.participant() instanceof Participant.UnknownWorkers))
+                        .toList());
+        if (startRevoked.isPresent() && !own.isDoubtful()) {
+            Trust cause = startRevoked.get();
+            Reason reason = ReasonCode.TRUST_START_REVOKED.of(start.step(), start.run(), cause.reason());
+            return new Trust(Trust.State.UNCHECKED, reason, 0, false, cause.devices());
+        }
+        return !own.isMarked() && inherited.stream().anyMatch(each -> each.is(Trust.State.UNCHECKED))
                 ? Trust.of(Trust.State.UNCHECKED, ReasonCode.TRUST_START_UNCHECKED.of(start.step(), start.run()))
                 : own;
     }
@@ -60,6 +71,30 @@ final class TrustRule {
             }
         }
         return ReasonCode.AUDIT_DISPUTED.of(Names.of(workers(doubtful.stream())), lastGoodStep);
+    }
+
+    private static Optional<Trust> revocation(long step, List<WorkSpan> work) {
+        List<WorkSpan> revoked =
+                affecting(step, Trust.State.UNCHECKED, work).filter(WorkSpan::isRevoked).toList();
+        if (revoked.isEmpty()) {
+            return Optional.empty();
+        }
+        long from = firstStep(revoked.stream()).orElseThrow();
+        long to = Math.min(
+                step, revoked.stream().mapToLong(each -> each.steps().lastAffected()).max().orElseThrow());
+        List<WorkSpan> known =
+                revoked.stream().filter(each -> each.participant().hasKnownDevice()).toList();
+        List<String> labels = known.stream().map(each -> label(each.participant())).distinct().toList();
+        Reason reason = known.isEmpty()
+                ? ReasonCode.TRUST_REVOKED_UNKNOWN.of(from, to, revoked.get(0).standing().job())
+                : ReasonCode.TRUST_REVOKED.of(from, to, Names.of(labels), known.get(0).standing().job());
+        List<String> devices = known.stream().map(each -> each.participant().device()).distinct().toList();
+        return Optional.of(new Trust(Trust.State.UNCHECKED, reason, 0, false, devices));
+    }
+
+    private static String label(Participant participant) {
+        String worker = participant.worker();
+        return participant.card().equals(worker) ? worker : worker + " (" + participant.card() + ")";
     }
 
     private static Trust withoutDoubt(long step, List<WorkSpan> work) {

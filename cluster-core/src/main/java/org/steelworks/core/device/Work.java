@@ -1,11 +1,12 @@
 package org.steelworks.core.device;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stored form of a {@link WorkSpan}, as {@code audits.json} and the run journal have it. Its fields must not change.
+ * The stored form of a {@link WorkSpan}, as {@code audits.json} and the run journal have it. Fields may only be added.
  * Decisions read the span, so only this class knows which case a null, a 0 or an empty string stands for.
  */
 public record Work(
@@ -18,7 +19,8 @@ public record Work(
         @Nullable Long untilMs,
         long generation,
         Trust.State state,
-        String foundBy) {
+        String foundBy,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String sharedGpu) {
     public Work {
         if (Stream.of(worker, device, state, foundBy).anyMatch(Objects::isNull) || from < 1) {
             throw new IllegalArgumentException("work needs a worker, a device and a state, and starts at step 1");
@@ -31,7 +33,7 @@ public record Work(
      * @param to null if the last step is not known either
      */
     public static Work undated(String worker, long from, @Nullable Long to, Trust.State state) {
-        return new Work(worker, "", from, to, 0, 0, 0L, 0, state, "");
+        return new Work(worker, "", from, to, 0, 0, 0L, 0, state, "", null);
     }
 
     /** Creates the work of a run's first steps, if no file says which workers computed them. */
@@ -52,7 +54,8 @@ public record Work(
                 span.isOngoing() ? null : span.time().untilMs(),
                 span.generation(),
                 span.standing().state(),
-                span.standing() instanceof Standing.Faulty faulty ? faulty.job() : "");
+                span.standing().job(),
+ participant instanceof Participant.SharedGpu shared ? shared.card() : null);
     }
 
     WorkSpan toSpan() {
@@ -62,6 +65,9 @@ public record Work(
     private Participant participant() {
         if (device.isEmpty()) {
             return worker.isEmpty() ? new Participant.UnknownWorkers() : new Participant.UnknownDevice(worker);
+        }
+        if (sharedGpu != null) {
+            return new Participant.SharedGpu(worker, sharedGpu);
         }
         return device.equals(worker) ? new Participant.NamedDevice(worker) : new Participant.OwnGpu(worker, device);
     }
@@ -82,7 +88,7 @@ public record Work(
 
     private Standing standing() {
         return switch (state) {
-            case UNCHECKED -> new Standing.Unchecked();
+            case UNCHECKED -> foundBy.isEmpty() ? new Standing.Unchecked() : new Standing.Revoked(foundBy);
             case AUDITED -> new Standing.Audited();
             case DOUBTFUL -> foundBy.isEmpty() ? new Standing.Suspect() : new Standing.Faulty(foundBy);
         };

@@ -25,6 +25,20 @@ record WorkSpan(Participant participant, StepRange steps, TimeRange time, long g
         return standing.state() == state;
     }
 
+    /** Whether neither an audit nor a finding has judged the work. */
+    boolean isUndecided() {
+        return standing instanceof Standing.Unchecked;
+    }
+
+    boolean isRevoked() {
+        return standing instanceof Standing.Revoked;
+    }
+
+    /** Whether the device is known to have passed an audit after the work. */
+    boolean precedesCleanAudit() {
+        return is(Trust.State.AUDITED) || isRevoked();
+    }
+
     /** Whether the device's result differed from another's, in an audit whose time is known. */
     boolean isDisputed() {
         return standing instanceof Standing.Suspect && !(time instanceof TimeRange.Undated);
@@ -32,15 +46,15 @@ record WorkSpan(Participant participant, StepRange steps, TimeRange time, long g
 
     /** Whether the device left the run without an audit, so that a later finding may still concern the work. */
     boolean isUnauditedDeparture() {
-        return is(Trust.State.UNCHECKED)
+        return isUndecided()
                 && steps.affects(Long.MAX_VALUE)
                 && !(steps instanceof StepRange.Open)
                 && !(participant instanceof Participant.UnknownWorkers);
     }
 
-    /** Whether the same device did the earlier work, and no step lies between the two. */
+    /** Whether the same device did the earlier work, with the same standing, and no step lies between the two. */
     boolean continues(WorkSpan earlier) {
-        return participant.equals(earlier.participant) && earlier.steps.to() == steps.from() - 1;
+        return participant.equals(earlier.participant) && standing.equals(earlier.standing) && earlier.steps.to() == steps.from() - 1;
     }
 
     /** Returns this ended work, beginning with the first step and the time of the work that it continues. */

@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import org.steelworks.core.reason.ReasonCode;
 import java.util.List;
 import java.util.Optional;
 import org.steelworks.core.device.Trust;
@@ -50,13 +51,15 @@ final class ChangeRule {
             return unknown(resume.job());
         }
         Trust trust = table.trust(job.id());
-        if (job.state() == JobState.SUCCEEDED && trust.inherited()) {
+        if (job.state() == JobState.SUCCEEDED
+                && (trust.inherited() || trust.reason().is(ReasonCode.TRUST_START_REVOKED))) {
             return refuse(
                     Cause.WRONG_STATE,
                     "job " + job.id() + " cannot repair its own start: " + trust.reason(),
                     "Resume the job of that run, and then fork or continue it again");
         }
-        if (!job.state().ended() || (job.state() == JobState.SUCCEEDED && !trust.isRepairable())) {
+        boolean hasStepsToRepeat = trust.isRepairable() || trust.revokedSteps().isPresent();
+        if (!job.state().ended() || (job.state() == JobState.SUCCEEDED && !hasStepsToRepeat)) {
             return wrongState(job, "Only a stopped, failed or doubtful job can be resumed");
         }
         Job other = table.findUnfinishedByFolder(job.dir());

@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import org.steelworks.core.reason.ReasonCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -57,10 +58,10 @@ final class JobReviews {
         due.add(job);
     }
 
-    /** A run's report replaces an earlier review. Only doubts are journalled while it trains. */
+    /** A run's report replaces an earlier review. Only marks are journalled while it trains. */
     void onAssessed(JobTable table, JobId job, Trust trust) {
         unjournalled.remove(job);
-        if (trust.isDoubtful() || table.trust(job).isDoubtful()) {
+        if (trust.isMarked() || table.trust(job).isMarked()) {
             unjournalled.put(job, trust);
         }
     }
@@ -78,7 +79,12 @@ final class JobReviews {
         reviewing = false;
         for (Job before : reviewed.batch()) {
             JobId id = before.id();
+            Trust result = reviewed.results().get(id);
             String failure = reviewed.failures().get(id);
+            if (result == null && needsRecord(table, id)) {
+                result = Trust.unreviewed(before.dir());
+                failure = failure == null ? before.dir() + " has no record of its devices" : failure;
+            }
             if (failure == null) {
                 failures.remove(id);
             } else if (failures.put(id, failure) == null) {
@@ -87,13 +93,20 @@ final class JobReviews {
                         id,
                         failure);
             }
-            if (reviewed.results().containsKey(id)
+            if (result != null
                     && table.find(id) != null
                     && table.find(id).attempt() == before.attempt()
                     && runs.find(id) == null) {
-                unjournalled.put(id, reviewed.results().get(id));
+                unjournalled.put(id, result);
             }
         }
+    }
+
+    /** After a finding, a job stays audited only if its folder shows that the device took no part. */
+    private static boolean needsRecord(JobTable table, JobId id) {
+        Trust known = table.trust(id);
+        return (known.state() == Trust.State.AUDITED || known.reason().is(ReasonCode.TRUST_UNREVIEWED))
+                && table.devices().report().findings().stream().anyMatch(Finding::proven);
     }
 
     /** Starts the reviews that are due, and returns the next write or null. */

@@ -67,6 +67,12 @@ public record JobView(
         return trust != null && trust.isDoubtful();
     }
 
+    /** See {@link Trust#isRevoked}. */
+    @JsonIgnore
+    public boolean isRevoked() {
+        return trust != null && trust.isRevoked();
+    }
+
     /** The figure to show instead of the loss, or null. */
     public LeadingMetric leading() {
         return training == null || training.leading() == null ? results.leading() : training.leading();

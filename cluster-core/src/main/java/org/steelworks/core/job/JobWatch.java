@@ -153,7 +153,9 @@ final class JobWatch {
         } else if (job.state() == JobState.RUNNING) {
             reason = waitReasons.getOrDefault(job.id(), reason);
         }
-        Trust trust = slot == null || slot.trust() == null ? assessed : slot.trust();
+        // No review reaches a job that has a run, so the label waits until the run has read its folder.
+        Trust known = slot != null && assessed.state() == Trust.State.AUDITED ? Trust.UNKNOWN : assessed;
+        Trust trust = slot == null || slot.trust() == null ? known : slot.trust();
         if (job.state() == JobState.SUCCEEDED && trust.isDoubtful()) {
             // The caveat of a job that ended with a dispute says the same, unless a finding has explained the dispute
             // since.

@@ -74,8 +74,9 @@ public final class SlotProtocol {
      * The claim succeeded.
      *
      * @param gpu the UUID of a GPU that only this worker has, or empty
+     * @param sharedGpu the UUID of a GPU that this worker shares with others, or empty
      */
-    public record Claimed(WorkerId worker, String gpu, ActorRef<ToSlot> slot) implements FromSlot {}
+    public record Claimed(WorkerId worker, String gpu, String sharedGpu, ActorRef<ToSlot> slot) implements FromSlot {}
 
     /** The claim failed because the slot is assigned to another run. */
     public record Busy(WorkerId worker, ActorRef<ToSlot> slot, RunId run) implements FromSlot {}

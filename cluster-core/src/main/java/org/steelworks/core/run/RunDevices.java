@@ -1,5 +1,6 @@
 package org.steelworks.core.run;
 
+import org.steelworks.core.device.Participant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -54,8 +55,8 @@ final class RunDevices {
     private int unjournalledFindings;
     /** Whether {@link #takeDoubt} has to look at the history again. */
     private boolean reviewDue = true;
-    /** A repair begins by computing disputed steps again too. Later disputes only mark their steps. */
-    private boolean repairsDisputes;
+    /** A repair begins by computing disputed or revoked steps again too. Later ones only mark their steps. */
+    private boolean beginsRepair;
 
     RunDevices(
             RunAssignment assignment,
@@ -70,11 +71,11 @@ final class RunDevices {
         this.journal = journal;
         this.devices = new WorkerDevices(assignment.setup().train().device());
         this.ownFindings = new ArrayList<>(state.findings());
-        this.repairsDisputes = assignment.purpose() == RunAssignment.Purpose.REPAIR;
+        this.beginsRepair = assignment.purpose() == RunAssignment.Purpose.REPAIR;
         this.ledgerStep = folder.lastRecordedStep();
         this.stored = folder.audits();
         DeviceHistoryRecovery recovery = new DeviceHistoryRecovery(state, folder);
-        this.record = stored.withDevices(recovery.known());
+        this.record = stored.withDevices(recovery.known().withOwnFindings(ownFindings));
         recovery.completed(devices, environment.nowMs()).ifPresent(this::update);
         ownFindings.forEach(this::report);
     }
@@ -85,9 +86,9 @@ final class RunDevices {
 
     // ---- identities
 
-    /** @param gpu see {@link SlotProtocol.Claimed#gpu} */
-    void onClaimed(WorkerId worker, String gpu) {
-        devices.onClaimed(worker, gpu);
+    /** See {@link SlotProtocol.Claimed}. */
+    void onClaimed(WorkerId worker, String gpu, String sharedGpu) {
+        devices.onClaimed(worker, gpu, sharedGpu);
     }
 
     /** Notes that the worker's answer to a claim was lost. Only that message names its GPU. */
@@ -147,7 +148,7 @@ final class RunDevices {
 
     void onCleanAudit(List<Member> members, long step) {
         long nowMs = environment.nowMs();
-        update(record.devices().onCleanAudit(step, nowMs));
+        update(record.devices().onCleanAudit(step, nowMs).withFindings(cluster.findings()));
         Map<String, Long> cleanMs = new TreeMap<>();
         members.forEach(member -> cleanMs.put(identify(member.worker()), nowMs));
         environment.report(new RunUpdate.Audited(cleanMs));
@@ -165,11 +166,13 @@ final class RunDevices {
     void onFinding(WorkerId worker, Reason reason) {
         // Outside audits, a reward program can make any worker overflow.
         boolean proven = reason.is(ReasonCode.AUDIT_FAULTY) || !runsRewardProgram();
-        Finding finding =
-                new Finding(identify(worker), worker.toString(), job(), reason, proven, environment.nowMs(), 0, 0);
+        String sharedGpu = devices.participant(worker) instanceof Participant.SharedGpu shared ? shared.card() : null;
+        Finding finding = new Finding(
+                identify(worker), worker.toString(), job(), reason, proven, environment.nowMs(), 0, 0, sharedGpu);
         ownFindings.add(finding);
         report(finding);
         unjournalledFindings++;
+        update(record.devices());
         journal.accept(new RunDriver.JournalWrite(new RunEvent.DeviceFound(assignment.fence(), finding), () -> {
             unjournalledFindings--;
             store();
@@ -200,7 +203,7 @@ final class RunDevices {
     }
 
     private void update(DeviceHistory next) {
-        record = record.withDevices(next);
+        record = record.withDevices(next.withOwnFindings(ownFindings));
         store();
     }
 
@@ -257,17 +260,26 @@ final class RunDevices {
             return Optional.empty();
         }
         reviewDue = false;
-        Optional<Trust> doubt = repairsDisputes
-                ? Optional.of(record.trustAt(Long.MAX_VALUE)).filter(Trust::isRepairable)
+        Optional<Trust> doubt = beginsRepair
+                ? Optional.of(record.trustAt(Long.MAX_VALUE)).filter(this::needsRepair)
                 : record.devices().ownDoubt();
-        repairsDisputes = false;
+        beginsRepair = false;
         return doubt.map(trust -> new Doubt(
-                new PendingRollback(trust.lastGoodStep(), trust.reason(), List.of()),
+                new PendingRollback(
+                        trust.revokedSteps().map(steps -> steps.from() - 1).orElse(trust.lastGoodStep()),
+                        trust.reason(),
+                        List.of()),
                 record.devices().wrongWorkers(),
                 ledgerStep,
                 toleratedCauses(trust).stream()
                         .map(finding -> WorkerId.parse(finding.worker()))
                         .toList()));
+    }
+
+    /** A repair that restarts after its rollback must not return further, to steps that are only revoked. */
+    private boolean needsRepair(Trust trust) {
+        return trust.isRepairable()
+                || (trust.revokedSteps().isPresent() && ledgerStep >= assignment.plan().lastStep());
     }
 
     /** Returns the findings that cause a doubt, and whose devices the cluster has not excluded. */

@@ -24,6 +24,7 @@ public final class SlotClaim {
 
     private final WorkerId worker;
     private final Supplier<String> gpu;
+    private final Supplier<String> sharedGpu;
     private final ActorRef<SlotProtocol.ToSlot> slot;
     private final boolean runsMayMove;
     private RunSetup setup;
@@ -35,9 +36,10 @@ public final class SlotClaim {
     /**
      * @param gpu see {@link SlotProtocol.Claimed#gpu}
      * @param runsMayMove whether a run may move from this node to one that does not share its folders */
-    public SlotClaim(WorkerId worker, Supplier<String> gpu, ActorRef<SlotProtocol.ToSlot> slot, boolean runsMayMove) {
+    public SlotClaim(WorkerId worker, Supplier<String> gpu, Supplier<String> sharedGpu, ActorRef<SlotProtocol.ToSlot> slot, boolean runsMayMove) {
         this.worker = worker;
         this.gpu = gpu;
+        this.sharedGpu = sharedGpu;
         this.slot = slot;
         this.runsMayMove = runsMayMove;
     }
@@ -71,7 +73,7 @@ public final class SlotClaim {
      */
     public void confirm(SlotProtocol.Claim requested) {
         if (requested.coordinator().equals(coordinator)) {
-            coordinator.tell(new SlotProtocol.Claimed(worker, gpu.get(), slot));
+            coordinator.tell(new SlotProtocol.Claimed(worker, gpu.get(), sharedGpu.get(), slot));
         }
     }
 

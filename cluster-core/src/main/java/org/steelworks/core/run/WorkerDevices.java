@@ -15,13 +15,15 @@ import org.steelworks.core.spec.TrainSpec;
 final class WorkerDevices {
     private final boolean trainsOnGpus;
     private final Map<WorkerId, String> gpus = new HashMap<>();
+    private final Map<WorkerId, String> sharedGpus = new HashMap<>();
 
     WorkerDevices(TrainSpec.Device device) {
         this.trainsOnGpus = device == TrainSpec.Device.CUDA;
     }
 
-    /** @param gpu see {@link SlotProtocol.Claimed#gpu} */
-    void onClaimed(WorkerId worker, String gpu) {
+    /** See {@link SlotProtocol.Claimed}. */
+    void onClaimed(WorkerId worker, String gpu, String sharedGpu) {
+        sharedGpus.put(worker, sharedGpu);
         gpus.put(worker, gpu);
     }
 
@@ -37,6 +39,9 @@ final class WorkerDevices {
         }
         if (!gpus.containsKey(worker)) {
             return new Participant.UnknownDevice(name);
+        }
+        if (!sharedGpus.get(worker).isEmpty()) {
+            return new Participant.SharedGpu(name, sharedGpus.get(worker));
         }
         String gpu = gpus.get(worker);
         return gpu.isEmpty() ? new Participant.NamedDevice(name) : new Participant.OwnGpu(name, gpu);

@@ -188,7 +188,7 @@ final class WorkerRoster {
     /** Handles a slot's message about itself or its process. */
     void onSlotMessage(SlotProtocol.FromSlot message) {
         if (message instanceof SlotProtocol.Claimed claimed) {
-            devices.onClaimed(claimed.worker(), claimed.gpu());
+            devices.onClaimed(claimed.worker(), claimed.gpu(), claimed.sharedGpu());
             if (!slots.markClaimed(claimed.slot(), claimed.worker(), nowNs())) {
                 LOG.debug("slot {} answered but is not listed", claimed.worker());
             }

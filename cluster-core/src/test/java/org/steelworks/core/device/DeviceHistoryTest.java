@@ -34,7 +34,7 @@ class DeviceHistoryTest {
     void shouldDoubtOnlyTheWorkBetweenTheLastCleanAuditAndTheReadmission() {
         assertThat(run().withFindings(found("b", 200, 0)).trustAt(NEWEST).lastGoodStep())
                 .isEqualTo(10);
-        assertThat(run().withFindings(found("b", 350, 0))).isEqualTo(run());
+        assertThat(run().withFindings(found("b", 350, 0)).ownDoubt()).isEmpty();
         assertThat(run().withFindings(found("c", 0, 250))).isEqualTo(run());
         assertThat(run().withFindings(found("d", 0, 0))).isEqualTo(run());
     }

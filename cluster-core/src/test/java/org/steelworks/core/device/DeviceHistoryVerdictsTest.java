@@ -157,7 +157,7 @@ class DeviceHistoryVerdictsTest {
     }
 
     @Test
-    void shouldMarkOnlyUncheckedWorkAndNameTheFirstFinder() {
+    void shouldDoubtOnlyUncheckedWorkAndNameTheFirstFinder() {
         Finding later = new Finding("a", "a", "later", WRONG, true, 2000, 0, 0);
         List<Finding> findings = List.of(finding("z", "z", 0, 0), finding("a", "a", 0, 0), later);
         WorkBuilder audited = ended("a", 1, 2).audited();
@@ -166,7 +166,7 @@ class DeviceHistoryVerdictsTest {
         assertThat(history(audited, marked, ended("a", 5, 6).recordedTo(8), work("b"))
                         .withFindings(findings))
                 .isEqualTo(
-                        history(audited, marked, ended("a", 5, 6).recordedTo(8).foundBy("finder"), work("b")));
+                        history(ended("a", 1, 2).revokedBy("finder"), marked, ended("a", 5, 6).recordedTo(8).foundBy("finder"), work("b")));
     }
 
     @Test

@@ -21,6 +21,7 @@ public final class Histories {
         private long generation = 1;
         private Trust.State state = Trust.State.UNCHECKED;
         private String foundBy = "";
+        private @Nullable String sharedGpu;
 
         private WorkBuilder(String worker) {
             this.worker = worker;
@@ -86,8 +87,19 @@ public final class Histories {
             return doubtful();
         }
 
+        public WorkBuilder revokedBy(String job) {
+            foundBy = job;
+            state = Trust.State.UNCHECKED;
+            return this;
+        }
+
+        public WorkBuilder sharing(String gpu) {
+            sharedGpu = gpu;
+            return this;
+        }
+
         public Work build() {
-            return new Work(worker, device, from, to, recordedTo, sinceMs, untilMs, generation, state, foundBy);
+            return new Work(worker, device, from, to, recordedTo, sinceMs, untilMs, generation, state, foundBy, sharedGpu);
         }
     }
 

@@ -2,7 +2,6 @@ package org.steelworks.core.device;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.steelworks.core.device.Histories.found;
 import static org.steelworks.core.device.Histories.history;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -43,13 +42,20 @@ class StoredWorkTest {
 
     private static DeviceHistory everyCase() {
         Participant card = new Participant.OwnGpu("a/w0", "GPU-1");
-        DeviceHistory history = DeviceHistory.EMPTY
+        DeviceHistory unmarked = DeviceHistory.EMPTY
                 .asStartOf("parent", 7, 50)
                 .plus(Stream.of(Work.ofUnknownWorkers(2, Trust.State.AUDITED)))
                 .onGeneration(4, List.of(card, new Participant.NamedDevice("b/w0")), 2, 0, 2, 100)
                 .onCleanAudit(10, 200)
-                .onGeneration(5, List.of(card, new Participant.UnknownDevice("c/w0")), 10, 0, 14, 300)
-                .withFindings(found("b/w0", 0, 0));
+                .onGeneration(5, List.of(card, new Participant.UnknownDevice("c/w0")), 10, 0, 14, 300);
+        // Release 0.4.0 marked only the work after the last clean audit.
+        DeviceHistory history = new DeviceHistory(
+                unmarked.work().stream()
+                        .map(work -> work.recordedTo() == 0
+                                ? work
+                                : Work.of(work.toSpan().with(new Standing.Faulty("finder"))))
+                        .toList(),
+                unmarked.start());
         return history.plus(Stream.of(
                 history.dated(Work.undated("a/w0", 11, 12L, Trust.State.DOUBTFUL)),
                 Work.undated("d/w0", 13, null, Trust.State.DOUBTFUL)));
@@ -68,9 +74,22 @@ class StoredWorkTest {
     @Test
     void shouldKeepEveryCaseThroughAChangeThatDoesNotConcernIt() throws JsonProcessingException {
         DeviceHistory reviewed =
-                Mappers.JSON.readValue(JSON, DeviceHistory.class).withFindings(found("e/w0", 0, 0));
+                Mappers.JSON.readValue(JSON, DeviceHistory.class).withFindings(List.of());
 
         assertThat(Mappers.JSON.writeValueAsString(reviewed)).isEqualTo(JSON);
+    }
+
+    @Test
+    void shouldStoreRevokedWorkOnASharedGpu() throws JsonProcessingException {
+        String json = """
+                {"worker":"a/w0","device":"a/w0","from":1,"to":2,"recordedTo":0,"sinceMs":100,"untilMs":200,\
+                "generation":1,"state":"UNCHECKED","foundBy":"finder","sharedGpu":"GPU-1"}""";
+
+        WorkSpan span = Mappers.JSON.readValue(json, Work.class).toSpan();
+
+        assertThat(span.participant()).isEqualTo(new Participant.SharedGpu("a/w0", "GPU-1"));
+        assertThat(span.standing()).isEqualTo(new Standing.Revoked("finder"));
+        assertThat(Mappers.JSON.writeValueAsString(Work.of(span))).isEqualTo(json);
     }
 
     @ParameterizedTest

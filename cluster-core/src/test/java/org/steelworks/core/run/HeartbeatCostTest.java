@@ -137,7 +137,7 @@ class HeartbeatCostTest {
         RunDriver driver = driver(count);
         driver.onSlots(Set.copyOf(workers.stream().map(Worker::slot).toList()));
         for (Worker worker : workers) {
-            send(driver, new SlotProtocol.Claimed(worker.member.worker(), "", worker.slot));
+            send(driver, new SlotProtocol.Claimed(worker.member.worker(), "", "", worker.slot));
             send(driver, worker.offers());
         }
         workers.forEach(worker ->

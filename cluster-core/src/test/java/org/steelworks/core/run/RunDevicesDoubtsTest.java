@@ -74,7 +74,7 @@ class RunDevicesDoubtsTest {
     void shouldRefuseOnlyTheToleratedDeviceThatSpoiledItsSteps() {
         run.device = TrainSpec.Device.CUDA;
         RunDevices devices = run.start();
-        devices.onClaimed(B, "GPU-2");
+        devices.onClaimed(B, "GPU-2", "");
         devices.onGeneration(fromCheckpoint(1, 5, B));
 
         devices.onReport(tolerating(finding("GPU-3", "c/w0", 0, 0), finding("GPU-2", "b/w0", 0, 0)));
@@ -164,7 +164,7 @@ class RunDevicesDoubtsTest {
     @Test
     void shouldRefuseOnlyWorkersWhoseDeviceWasExcludedAutomatically() {
         RunDevices devices = run.start();
-        devices.onClaimed(A, "GPU-1");
+        devices.onClaimed(A, "GPU-1", "");
         Reason ofCard = Reason.plain("the card is wrong");
         List<Exclusion> exclusions = List.of(
                 new Exclusion(ofCard, true, 1, "GPU-1", "elsewhere/w0"),

@@ -1,5 +1,6 @@
 package org.steelworks.core.run;
 
+import org.steelworks.core.device.Trust;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.steelworks.core.device.Histories.WRONG;
 import static org.steelworks.core.device.Histories.finding;
@@ -44,8 +45,8 @@ class RunDevicesTest {
     private RunDevices startOnGpus() {
         run.device = TrainSpec.Device.CUDA;
         RunDevices devices = run.start();
-        devices.onClaimed(A, "GPU-1");
-        devices.onClaimed(B, "");
+        devices.onClaimed(A, "GPU-1", "");
+        devices.onClaimed(B, "", "");
         return devices;
     }
 
@@ -61,7 +62,7 @@ class RunDevicesTest {
     @Test
     void shouldNameAllDevicesOfACpuRunByTheirWorkers() {
         RunDevices devices = run.start();
-        devices.onClaimed(A, "GPU-1");
+        devices.onClaimed(A, "GPU-1", "");
 
         devices.onGeneration(fromCheckpoint(1, 0, A, B));
 
@@ -74,7 +75,7 @@ class RunDevicesTest {
         devices.onGeneration(fromCheckpoint(1, 0, A));
         run.nowMs = 200;
 
-        devices.onClaimed(A, "GPU-2");
+        devices.onClaimed(A, "GPU-2", "");
         devices.onGeneration(fromMembers(2, 5, 1, A));
 
         assertThat(run.storedHistory())
@@ -284,5 +285,39 @@ class RunDevicesTest {
 
         assertThat(run.disk.audits).isEqualTo(AuditRecord.EMPTY);
         assertThat(run.updates).isEmpty();
+    }
+
+    @Test
+    void shouldRevokeItsOwnAuditsBeforeTheClusterHasTheFindingAndAfterARestart() {
+        RunDevices devices = run.start();
+        devices.onGeneration(fromCheckpoint(1, 0, A, B));
+        devices.onCleanAudit(members(A, B), 10);
+        AuditRecord audited = run.disk.audits;
+
+        devices.onFinding(A, WRONG);
+        run.journal.get(0).onDurable().run();
+        assertThat(run.disk.audits.trustAt(10).revokedSteps()).contains(new Trust.Steps(1, 10));
+
+        run.disk.audits = audited;
+        assertThat(run.start(run.journal.get(0).event()).record().trustAt(10).isRevoked()).isTrue();
+    }
+
+    @Test
+    void shouldLetNoAuditVouchForAnotherWorkerOnAFaultyCard() {
+        run.device = TrainSpec.Device.CUDA;
+        RunDevices finder = run.start();
+        finder.onClaimed(A, "", "GPU-1");
+        finder.onFinding(A, WRONG);
+        Finding finding = run.updates(RunUpdate.Found.class).get(0).finding();
+
+        RunDevices other = run.start();
+        other.onClaimed(B, "", "GPU-1");
+        other.onClaimed(C, "", "GPU-2");
+        other.onReport(new DeviceReport(List.of(finding), List.of(), List.of()));
+        other.onGeneration(fromCheckpoint(1, 0, B, C));
+        other.onCleanAudit(members(B, C), 10);
+
+        assertThat(run.disk.audits.trustAt(10).reason().english()).startsWith("b/w0 (GPU-1) took part in steps 1 to 10");
+        assertThat(other.takeDoubt()).isEmpty();
     }
 }

@@ -235,7 +235,7 @@ final class ScriptedWorker {
         orphanedSinceNs = -1;
         coordinator = claim.coordinator();
         context.watch(coordinator);
-        coordinator.tell(new SlotProtocol.Claimed(id, "", ref.narrow()));
+        coordinator.tell(new SlotProtocol.Claimed(id, "", "", ref.narrow()));
         register();
         return Behaviors.same();
     }

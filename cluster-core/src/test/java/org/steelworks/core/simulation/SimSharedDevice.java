@@ -1,5 +1,7 @@
 package org.steelworks.core.simulation;
 
+import java.util.stream.Stream;
+import org.steelworks.core.device.Trust;
 import static org.steelworks.core.simulation.SimWorld.MS;
 
 import java.util.Map;
@@ -150,7 +152,7 @@ public final class SimSharedDevice {
     }
 
     /**
-     * Whether the manual lets an error of the job stay unnoticed. Audits miss a fault that ends before them. A finding reaches
+     * Whether an error of the job may cause no doubt. Audits miss a fault that ends before them. A finding doubts
      * only the work after the device's last clean audit before it, and no step that a clean audit of its own run covers.
      */
     private boolean hasEscaped(SimJob job) {
@@ -214,9 +216,21 @@ public final class SimSharedDevice {
         return finding != null
                 && job.files != null
                 && job.devices.isSpoiled()
-                && !hasEscaped(job)
                 && !isUntraceableIn(job)
-                && !(view.isDoubtful() && job.audits.trustAt(Long.MAX_VALUE).isDoubtful());
+                && !trustsOf(job, view)
+                        .allMatch(trust -> trust.isDoubtful() || (trust.isRevoked() && hasEscaped(job)));
+    }
+
+    /** Whether a spoiled job or its folder is still {@code audited} after a verdict. */
+    public boolean keepsLabel(SimJob job, JobView view) {
+        return finding != null
+                && job.files != null
+                && trustsOf(job, view).anyMatch(trust -> trust.state() == Trust.State.AUDITED)
+                && job.devices.isSpoiled();
+    }
+
+    private static Stream<Trust> trustsOf(SimJob job, JobView view) {
+        return Stream.of(view.trust(), job.audits.trustAt(Long.MAX_VALUE));
     }
 
     /**
@@ -232,6 +246,6 @@ public final class SimSharedDevice {
     }
 
     boolean awaitsVerdict(SimJob job, JobView view) {
-        return awaitsMark(job, view) || awaitsClearance(job, view);
+        return awaitsMark(job, view) || keepsLabel(job, view) || awaitsClearance(job, view);
     }
 }

@@ -169,7 +169,7 @@ public final class SimSlot {
         ref = SimRef.on(
                 id.node(), "slot-" + (10_000 + id.slot()) + "-" + membership, message -> onSent(message, membership));
         RunSetup setup = claim == null ? null : claim.setup();
-        claim = new SlotClaim(id, () -> card.uuid(), ref, false);
+        claim = new SlotClaim(id, () -> card.uuid(), () -> "", ref, false);
         claim.resume(setup, false);
         coordinators.clear();
         plan = null;

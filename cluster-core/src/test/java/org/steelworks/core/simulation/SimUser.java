@@ -258,6 +258,8 @@ public final class SimUser {
         }
         if (known.finished && view.isDoubtful() && world.sharedDevice.exists()) {
             onMarked(job, known, view.trust());
+        } else if (known.finished && view.state() == JobState.SUCCEEDED && job.ownerRepairs && known.repairs == 0) {
+            onSucceeded(job, view.trust());
         }
     }
 
@@ -268,10 +270,21 @@ public final class SimUser {
                 && job.ownerRepairs
                 && (known.repairs == 0 || !trust.devices().isEmpty())) {
             world.count(Situation.REPAIR);
-            known.repairs++;
-            known.finished = false;
-            resume(job);
+            repair(job);
         }
+    }
+
+    /** Those owners also recompute the steps whose audits a finding about a known device has revoked. */
+    private void onSucceeded(SimJob job, Trust trust) {
+        if (trust.revokedSteps().isPresent() && !trust.devices().isEmpty()) {
+            repair(job);
+        }
+    }
+
+    void repair(SimJob job) {
+        jobs.get(job).repairs++;
+        jobs.get(job).finished = false;
+        resume(job);
     }
 
     private void onEnded(SimJob job, Acknowledged known, JobView view) {

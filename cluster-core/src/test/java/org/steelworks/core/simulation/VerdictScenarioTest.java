@@ -1,5 +1,6 @@
 package org.steelworks.core.simulation;
 
+import org.steelworks.core.run.machine.AuditSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -43,7 +44,7 @@ class VerdictScenarioTest {
 
             assertThat(scenario.world.sharedDevice.finding().cleanMs()).isPositive();
             assertThat(scenario.view(spoiled).trust().devices()).containsExactly("host-1/w1");
-            assertThat(scenario.view(audited).trust().state()).isEqualTo(Trust.State.AUDITED);
+            assertThat(scenario.view(audited).isRevoked()).isTrue();
         });
     }
 
@@ -98,7 +99,7 @@ class VerdictScenarioTest {
     }
 
     @Test
-    void shouldMarkOnlyTheWorkAfterTheLastCleanAuditOfAFaultThatReturns() {
+    void shouldDoubtOnlyTheWorkAfterTheLastCleanAuditOfAFaultThatReturns() {
         Scenario.run(3, scenario -> {
             SimSharedDevice device = scenario.world.sharedDevice;
             device.turnWrong(scenario.slot(1));
@@ -115,8 +116,61 @@ class VerdictScenarioTest {
 
             assertThat(Stream.of(before, audited, after)
                             .map(job -> scenario.view(job).trust().state()))
-                    .containsExactly(Trust.State.UNCHECKED, Trust.State.AUDITED, Trust.State.DOUBTFUL);
+                    .containsExactly(Trust.State.UNCHECKED, Trust.State.UNCHECKED, Trust.State.DOUBTFUL);
+            assertThat(List.of(before, audited)).allMatch(job -> scenario.view(job).isRevoked());
         });
+    }
+
+    @Test
+    void shouldRevokeTheLabelOfAJobThatAFaultSpoiledBetweenAuditsAndRestoreItByAResume() {
+        Scenario.run(3, scenario -> {
+            SimSharedDevice device = scenario.world.sharedDevice;
+            device.isAttended = false;
+            SimJob job = spoilBetweenAudits(scenario, 12);
+            scenario.awaitState(job, JobState.SUCCEEDED);
+            assertThat(scenario.view(job).trust().state()).isEqualTo(Trust.State.AUDITED);
+
+            device.relapse();
+            findTheDevice(scenario);
+            device.repair();
+            scenario.await("the readmission", scenario.slot(1)::isInService);
+            assertThat(scenario.view(job).trust().revokedSteps()).contains(new Trust.Steps(1, 12));
+            assertThat(job.rollbacks).isZero();
+
+            scenario.world.user.repair(job);
+            scenario.await("the rollback", () -> job.rollbacks == 1);
+            scenario.await("the label", () -> scenario.view(job).trust().state() == Trust.State.AUDITED);
+            assertThat(job.devices.isSpoiled()).isFalse();
+        });
+    }
+
+    @Test
+    void shouldKeepTheRevokedStepsOfTheJobThatFindsTheDevice() {
+        Scenario.run(3, scenario -> {
+            SimJob job = spoilBetweenAudits(scenario, 40);
+            scenario.await("a checkpoint after the audit", () -> job.newestCheckpoint() > 12);
+
+            scenario.world.sharedDevice.relapse();
+            scenario.finish();
+
+            assertThat(job.rollbacks).isOne();
+            assertThat(job.chapter.step()).isPositive();
+            assertThat(scenario.view(job).trust().revokedSteps())
+                    .contains(new Trust.Steps(1, job.chapter.step()));
+        });
+    }
+
+    /** The device of slot 1 is wrong in the first steps, and right again at the first audit in step 12. */
+    private static SimJob spoilBetweenAudits(Scenario scenario, int steps) {
+        scenario.world.sharedDevice.turnWrong(scenario.slot(1));
+        SimJob job = scenario.submit(3, steps, recipe -> {
+            recipe.reference = new SimValues(3, 2, steps, 10, 4, 0, false);
+            recipe.devices.settings = new AuditSettings(12, true, true);
+        });
+        scenario.awaitSteps(job, 2);
+        scenario.world.sharedDevice.recover();
+        scenario.await("a spoiled ledger", job.devices::isSpoiled);
+        return job;
     }
 
     /** Runs a job with enough workers for a vote, and then lets all jobs end. */

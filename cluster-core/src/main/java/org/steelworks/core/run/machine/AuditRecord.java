@@ -87,7 +87,7 @@ public record AuditRecord(
         Trust trust = devicesAndDisputes().trustAt(step);
         if (rollback == null
                 || step <= rollback.lastGoodStep()
-                || !trust.devices().isEmpty()
+                || (trust.isDoubtful() && !trust.devices().isEmpty())
                 || trust.inherited()) {
             return trust;
         }

@@ -6,8 +6,8 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.simulation.SimJob;
 
 /**
- * After a verdict, every job that the device spoiled since its last clean audit is repaired or marked, also in its folder.
- * Nothing is promised about the errors of a fault that ended before that audit.
+ * After a verdict, every job that the device spoiled is repaired or marked, also in its folder. The mark is a doubt, unless
+ * the fault ended before a clean audit of the device. It then names the steps as revoked.
  */
 final class SpoiledJobsAreMarked implements Invariant {
     /** A review that meets a folder in use is repeated after 30 s. */

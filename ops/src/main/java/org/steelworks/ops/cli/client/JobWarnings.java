@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.client;
 
+import org.steelworks.ops.run.trust.RevocationAdvice;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.PrintWriter;
 import java.util.Collection;
@@ -13,7 +14,7 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.run.trust.TrustJson;
 import org.steelworks.ops.run.trust.TrustText;
 
-/** Warns about the doubtful ones among the API's jobs, and repeats the warnings of their runs. */
+/** Warns about the doubtful and revoked ones among the API's jobs, and repeats the warnings of their runs. */
 final class JobWarnings {
     private static final int MAX_IN_LIST = 5;
     private static final int MAX_EVENTS = 10;
@@ -24,9 +25,21 @@ final class JobWarnings {
     /** Warns about one job, or about the stages of a pipeline. */
     static void print(ApiClient client, JsonNode job, PrintWriter err) {
         try {
-            print(jobOrStages(client, job), err);
+            List<JsonNode> jobs = jobOrStages(client, job);
+            print(jobs, err);
+            jobs.forEach(each -> printRevocation(each, err));
         } catch (CommandFailure e) {
             err.println("warning: it is unknown whether a stage is doubtful: " + e.getMessage());
+        }
+    }
+
+    private static void printRevocation(JsonNode job, PrintWriter err) {
+        Trust trust = TrustJson.read(job);
+        if (trust.isRevoked()) {
+            String id = job.path("id").asText();
+            boolean succeeded = job.path("state").asText().equals("succeeded");
+            err.println(TrustText.jobWarning(
+                    id, trust, RevocationAdvice.of(id, trust, succeeded, job.path("step").asLong())));
         }
     }
 
@@ -72,8 +85,10 @@ final class JobWarnings {
         return textByKind.values();
     }
 
+    /** Warns only about doubtful jobs, because one finding may revoke the audits of every earlier job. */
     static void print(List<JsonNode> jobs, PrintWriter err) {
         List<String> warnings = jobs.stream()
+                .filter(job -> TrustJson.read(job).isDoubtful())
                 .flatMap(job -> TrustText.jobWarning(job.path("id").asText(), TrustJson.read(job)).stream())
                 .toList();
         warnings.stream().limit(MAX_IN_LIST).forEach(err::println);

@@ -1,5 +1,9 @@
 package org.steelworks.ops.cli.trust;
 
+import java.util.regex.Pattern;
+import java.util.List;
+import java.time.Duration;
+import com.fasterxml.jackson.databind.JsonNode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -78,6 +82,63 @@ class AuditSystemTest {
         assertThat(AuditFile.read(run.dir()).superseded()).containsExactly(new AuditRecord.Span(WORKER, 1, 11L));
         assertThat(run.dir().resolve("checkpoints")).isDirectoryContaining("glob:**.doubtful");
         run.assertHealthy(recipe, dir.resolve("healthy"));
+    }
+
+    @Test
+    void shouldRevokeTheLabelOfFinishedJobsAndRecomputeThemAsAdvised() throws Exception {
+        devices.set(WORKER, 0, 0);
+        Path recipe = pretrain(12, 3, "");
+        String finished = job;
+        nodes.awaitJob(finished, "succeeded", ".*");
+        String fork = nodes.ok("fork", finished, "--at", 10, "--dir", dir.resolve("fork"));
+        nodes.awaitJob(fork, "succeeded", ".*");
+        awaitTrust(finished, "trust_audited");
+        awaitTrust(fork, "trust_audited");
+        String hash = run.hash(12);
+        Files.move(dir.resolve("fork"), dir.resolve("away"));
+
+        devices.set(WORKER, 0.01, 0);
+        job = nodes.ok("submit", recipe, "--dir", dir.resolve("finder"));
+        nodes.awaitAlert("worker_excluded");
+
+        assertThat(awaitTrust(finished, "trust_revoked").path("state").asText()).isEqualTo("unchecked");
+        assertThat(AuditFile.read(run.dir()).trustAt(12).devices()).containsExactly(WORKER);
+        assertThat(awaitTrust(fork, "trust_unreviewed").path("state").asText()).isEqualTo("unchecked");
+        Files.move(dir.resolve("away"), dir.resolve("fork"));
+        nodes.awaitJob(job, "succeeded", ".*");
+        devices.set(WORKER, 0, 0);
+        nodes.ok("drain", WORKER, "--undo");
+        nodes.awaitWorkers("idle", "idle", "idle");
+
+        String warning = nodes.steel("job", finished).err();
+        assertThat(warning).contains(WORKER + " took part in steps 1 to 12, and job " + job);
+        List<String> commands = Pattern.compile("run steel ([^.\\n]+)")
+                .matcher(warning)
+                .results()
+                .map(match -> match.group(1))
+                .toList();
+        assertThat(commands).containsExactly("ledger verify " + finished + " --from 1 --to 12", "resume " + finished);
+        assertThat(nodes.ok((Object[]) commands.get(0).split(" "))).contains("to 12 repeat the ledger");
+        nodes.ok((Object[]) commands.get(1).split(" "));
+        nodes.awaitJob(finished, "succeeded", ".*");
+        awaitTrust(finished, "trust_audited");
+        assertThat(events()).contains("weights_unchanged");
+        assertThat(run.hash(12)).isEqualTo(hash);
+
+        awaitTrust(fork, "trust_start_revoked");
+        assertThat(nodes.steel("resume", fork).err()).contains("cannot repair its own start");
+        String again = nodes.ok("fork", fork, "--at", 0, "--dir", dir.resolve("again"));
+        nodes.awaitJob(again, "succeeded", ".*");
+        awaitTrust(again, "trust_audited");
+        assertThat(new TrainedRun(dir.resolve("again")).hash(12)).isEqualTo(hash);
+    }
+
+    private static JsonNode awaitTrust(String id, String reasonCode) {
+        return Awaitility.await()
+                .atMost(Duration.ofMinutes(3))
+                .until(
+                        () -> nodes.json("job", id, "--json").path("trust"),
+                        trust -> trust.path("reason_code").asText().equals(reasonCode));
     }
 
     @Test

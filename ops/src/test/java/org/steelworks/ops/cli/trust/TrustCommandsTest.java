@@ -1,5 +1,12 @@
 package org.steelworks.ops.cli.trust;
 
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.device.Finding;
+import org.steelworks.core.run.machine.AuditRecord;
+import org.steelworks.core.device.Participant;
+import org.steelworks.core.device.DeviceHistory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -191,6 +198,62 @@ class TrustCommandsTest {
             assertThat(steel("checkpoint", "ls", checkpoint(CLEAN)).err())
                     .contains("is doubtful", "audits.json is damaged");
             assertThatThrownBy(() -> inheritedFrom(checkpoint(CLEAN))).hasMessageContaining("audits.json is damaged");
+        }
+    }
+
+    private void auditAllSteps() throws IOException {
+        DeviceHistory history = DeviceHistory.EMPTY
+                .onGeneration(1, List.of(new Participant.NamedDevice("n/w0")), 0, 0, 0, 100)
+                .onGeneration(2, List.of(new Participant.NamedDevice("n/w0"), new Participant.NamedDevice("n/w1")), 10, 1, 10, 150)
+                .onCleanAudit(20, 200)
+                .onEnd(20, 200);
+        Files.write(
+                run.resolve(AuditFile.FILE),
+                Mappers.JSON
+                        .copy()
+                        .setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+                        .writeValueAsBytes(AuditRecord.EMPTY.withDevices(history)));
+    }
+
+    private static Trust convict(Path folder) throws IOException {
+        Finding finding = new Finding("n/w1", "n/w1", "finder", Reason.plain("wrong"), true, 300, 200, 0);
+        return AuditFile.review(folder, List.of(finding)).orElseThrow().trust();
+    }
+
+    @Test
+    void shouldTellEverywhereThatAFindingHasRevokedTheLabel() throws IOException {
+        auditAllSteps();
+        Path inside = run.resolve("export");
+        steel("export", run, "--out", inside);
+        convict(run);
+
+        CliRun list = steel("checkpoint", "ls", run);
+        CliRun export = steel("export", run, "--out", folder.resolve("model"));
+        CliRun mean = steel("export", checkpoint(CLEAN), "--average-with", run, "--out", folder.resolve("mean"));
+
+        assertThat(list.out()).containsPattern("10 .* audited .*\n.* 20 .* unchecked ");
+        assertThat(List.of(list, export, mean)).allSatisfy(command -> assertThat(command.err())
+                .contains("is unchecked: n/w1 took part in steps 11 to 20", "steel ledger verify RUN --from 11"));
+        assertThat(List.of("model", "mean")).allSatisfy(name -> assertThat(folder.resolve(name + "/README.md"))
+                .content()
+                .contains("- trust: unchecked. A device that was later found faulty")
+                .doesNotContain("n/w1"));
+        assertThat(inheritedFrom(inside).isRevoked()).isTrue();
+        assertThat(inheritedFrom(checkpoint(CLEAN)).isRevoked()).isFalse();
+        assertThat(inheritedFrom(folder.resolve("model")).reason().english()).contains("starts from step 20");
+    }
+
+    @Test
+    void shouldLetAnyFindingReachARunThatStartsOrLearnsFromAnAuditedExportElsewhere() throws IOException {
+        auditAllSteps();
+        Path mean = folder.resolve("mean");
+        steel("export", run, "--average-with", checkpoint(CLEAN), "--out", mean);
+        ModelTrust.inherit(mean.toString(), folder.resolve("child"));
+        ModelTrust.inheritFromTeacher(mean.toString(), folder.resolve("student"));
+
+        for (Path child : List.of(folder.resolve("child"), folder.resolve("student"))) {
+            assertThat(ModelTrust.at(child, 1).reason().is(ReasonCode.TRUST_START_UNCHECKED)).isFalse();
+            assertThat(convict(child).reason().is(ReasonCode.TRUST_START_UNCHECKED)).isTrue();
         }
     }
 }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.transfer.mirror;
 
+import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -284,8 +285,9 @@ class MirrorSafetyTest {
         assertThat(folder("copy", "local").restore(false).newestValidStep()).isEqualTo(2);
     }
 
-    @Test
-    void aMarkAfterTheRunsEndReachesItsOwnMirrorOnly() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"unchecked", "audited"})
+    void aMarkAfterTheRunsEndReachesItsOwnMirrorOnly(String state) throws IOException {
         MirroredFolder run = folder("run", "ada").train("a", 1, 2);
         Path runDir = run.mirror().dir();
         Files.writeString(
@@ -293,9 +295,10 @@ class MirrorSafetyTest {
         Files.writeString(
                 runDir.resolve(AuditFile.FILE),
                 """
-                {"unchecked": [{"worker": "gpu-2/w3", "from": 1, "to": 2}],
-                 "unverified": [], "disputed": [], "superseded": [], "faulty": []}
-                """);
+                {"unchecked": [], "unverified": [], "disputed": [], "superseded": [], "faulty": [],
+                 "devices": {"work": [{"worker": "gpu-2/w3", "device": "gpu-2/w3", "from": 1, "to": 2,
+                  "since_ms": 1, "until_ms": 2, "state": "%s", "found_by": ""}]}}
+                """.formatted(state));
         run.sync(9, 0);
         List<Finding> findings =
                 List.of(new Finding("gpu-2/w3", "gpu-2/w3", "other", Reason.plain("wrong"), true, 5, 0, 0));

@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.dashboard;
 
+import org.steelworks.core.device.Work;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,10 +29,9 @@ record AuditSection(Html html, Words words) {
                 audits.lastCleanStep() == 0
                         ? words.translate("audits.none")
                         : words.translate("audits.clean", Words.count(audits.lastCleanStep())));
-        List<AuditRecord.Span> doubtful = audits.devices().doubtfulWork().stream()
-                .map(work -> new AuditRecord.Span(work.worker(), work.from(), work.to()))
-                .toList();
-        if (Stream.of(doubtful, audits.disputed(), audits.superseded(), audits.unverified())
+        List<AuditRecord.Span> doubtful = spans(audits.devices().doubtfulWork());
+        List<AuditRecord.Span> revoked = spans(audits.devices().revokedWork());
+        if (Stream.of(doubtful, revoked, audits.disputed(), audits.superseded(), audits.unverified())
                 .allMatch(List::isEmpty)) {
             return;
         }
@@ -45,9 +45,16 @@ record AuditSection(Html html, Words words) {
                 "");
         addNewest(table, "audits.doubtful", doubtful);
         addNewest(table, "audits.disputed", audits.disputed());
+        addNewest(table, "audits.revoked", revoked);
         addNewest(table, "audits.superseded", audits.superseded());
         addNewest(table, "audits.unverified", audits.unverified());
         table.end();
+    }
+
+    private static List<AuditRecord.Span> spans(List<Work> work) {
+        return work.stream()
+                .map(each -> new AuditRecord.Span(each.worker(), each.from(), each.to()))
+                .toList();
     }
 
     private void addNewest(Table table, String key, List<AuditRecord.Span> spans) {

@@ -47,6 +47,17 @@ record CheckpointsSection(Html html, Words words) {
         html.close("section");
     }
 
+    /** The scheduler may learn of a faulty device before the run's own record does. */
+    private static Trust trustAt(long step, JobView job, AuditRecord audits) {
+        if (job.isDoubtful() && step > job.trust().lastGoodStep()) {
+            return job.trust();
+        }
+        Trust stored = audits.trustAt(step);
+        boolean revoked = job.isRevoked()
+                && job.trust().revokedSteps().filter(steps -> step < steps.from()).isEmpty();
+        return revoked && !stored.isMarked() ? job.trust() : stored;
+    }
+
     /** @param downloadable a download reads only the job's folder */
     private void table(JobView job, List<Long> steps, AuditRecord audits, boolean downloadable) {
         Table table = new Table(
@@ -60,8 +71,7 @@ record CheckpointsSection(Html html, Words words) {
                         words.translate("checkpoints.fork")),
                 words.translate("checkpoints.none"));
         for (long step : steps) {
-            // The scheduler may learn of a faulty device before the run's own record does.
-            Trust trust = job.isDoubtful() && step > job.trust().lastGoodStep() ? job.trust() : audits.trustAt(step);
+            Trust trust = trustAt(step, job, audits);
             String url = "/ui/runs/" + job.id() + "/download?step=" + step;
             table.row(
                     Long.toString(step),

@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.dashboard;
 
+import org.steelworks.ops.run.trust.RevocationAdvice;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -247,6 +248,7 @@ final class RunPage {
         }
         html.close("p");
         renderCause();
+        renderRevocation();
         new LearningWarnings(html, words).render(job);
         html.open("p", "class", "actions");
         renderActions();
@@ -271,6 +273,28 @@ final class RunPage {
                     .close("div");
         }
         html.close("div");
+    }
+
+    private void renderRevocation() {
+        if (!job.isRevoked()) {
+            return;
+        }
+        RevocationAdvice advice =
+                RevocationAdvice.of(job.id().value(), job.trust(), job.state() == JobState.SUCCEEDED, job.step());
+        html.open("div", "class", "reason").raw(words.reason(job.trust().reason()));
+        renderCommand("trust.revoked.check", advice.check());
+        advice.recompute()
+                .ifPresentOrElse(
+                        command -> renderCommand("trust.revoked.recompute", command),
+                        () -> html.element("div", words.translate("trust.revoked.start")));
+        html.close("div");
+    }
+
+    private void renderCommand(String purpose, String command) {
+        html.open("div")
+                .text(words.translate(purpose) + " ")
+                .element("code", command, "class", "command")
+                .close("div");
     }
 
     private void renderActions() {

@@ -20,12 +20,12 @@ final class DriverProbe {
     /** Waking an idle GPU takes seconds. After this time the slot is shown as unhealthy, but the wait continues. */
     static final Duration PATIENCE = Duration.ofSeconds(20);
 
-    /** @param gpu see {@link CudaDevices#uuidOf} */
-    record Answered(String gpu, DeviceKind kind) implements Command {
+    /** See {@link CudaDevices#uuidOf} and {@link CudaDevices#sharedUuidOf}. */
+    record Answered(String gpu, String sharedGpu, DeviceKind kind) implements Command {
         /** Blocks on the driver. */
         static Answered of(int slot, int slots) {
             CudaDevices devices = CudaDevices.detect();
-            return new Answered(devices.uuidOf(slot, slots), devices.kindOf(slot));
+            return new Answered(devices.uuidOf(slot, slots), devices.sharedUuidOf(slot, slots), devices.kindOf(slot));
         }
     }
 

@@ -100,6 +100,8 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     /** Null until the driver has answered, like the kind. */
     private String gpu;
 
+    private String sharedGpu;
+
     private DeviceKind kind;
     private boolean drained;
     /** Null unless the worker is excluded. */
@@ -154,7 +156,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 context.spawn(forwarding(context.getSelf(), FromProcess::new), "inbox");
         this.listings = new SlotListings(context.getSystem().receptionist(), this.slot);
         this.driver = new DriverProbe(context, timers, () -> DriverProbe.Answered.of(slot, settings.slots()));
-        this.claim = new SlotClaim(worker, () -> gpu, this.slot, settings.runsMayMove());
+        this.claim = new SlotClaim(worker, () -> gpu, () -> sharedGpu, this.slot, settings.runsMayMove());
         this.process = new SlotProcess(
                 context, timers, worker, settings, streams, inbox, schedule, clock, new ProcessEvents());
         this.run = new SlotRun(context, timers, worker, process, claim, copies, this::report);
@@ -259,6 +261,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private void onDriverAnswered(DriverProbe.Answered answer) {
         driver.onAnswered();
         gpu = gpu == null ? answer.gpu() : gpu;
+        sharedGpu = sharedGpu == null ? answer.sharedGpu() : sharedGpu;
         setKind(answer.kind());
         listings.add(SlotProtocol.ALL_KEY);
         applyServiceState();

@@ -117,7 +117,7 @@ record RunDirector(
     @Override
     public Optional<Review> review(Path dir, List<Finding> findings) throws IOException {
         Optional<Review> review = AuditFile.review(dir, findings);
-        if (review.isPresent() && review.get().stored() && review.get().trust().isDoubtful()) {
+        if (review.isPresent() && review.get().stored() && review.get().trust().isMarked()) {
             mirrors.copyLater(dir);
         }
         return review;

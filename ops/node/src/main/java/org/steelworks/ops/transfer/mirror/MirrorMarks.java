@@ -23,7 +23,7 @@ import org.steelworks.ops.run.recipe.FolderRecipe;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
 
 /**
- * Copies {@code audits.json} to the mirror of a run that became doubtful after its end. It works on a thread of its own, so
+ * Copies {@code audits.json} to the mirror of a run that a finding marked after its end. It works on a thread of its own, so
  * that slow storage delays no other job's mark. Thread-safe.
  */
 public final class MirrorMarks {
@@ -53,7 +53,7 @@ public final class MirrorMarks {
             copy(dir, S3Settings::ofEnvironment);
         } catch (IOException | RuntimeException e) {
             if (first) {
-                LOG.warn("The mirror of {} does not know yet that its steps are doubtful: {}", dir, Futures.message(e));
+                LOG.warn("The mirror of {} does not know yet of a faulty device: {}", dir, Futures.message(e));
             }
             if (pending.add(dir)) {
                 var unused = executor.schedule(() -> attempt(dir, false), RETRY_INTERVAL.toSeconds(), TimeUnit.SECONDS);
@@ -64,7 +64,7 @@ public final class MirrorMarks {
     /** Writes only to a mirror that this folder wrote last, and changes neither its writer nor its owner. Blocking. */
     static void copy(Path dir, Supplier<S3Settings> settings) throws IOException {
         if (!Files.exists(dir.resolve(MirrorOwnerMarker.FILE))
-                || !AuditFile.read(dir).trustAt(Long.MAX_VALUE).isDoubtful()) {
+                || !AuditFile.read(dir).trustAt(Long.MAX_VALUE).isMarked()) {
             return;
         }
         String url = YAML.readTree(FolderRecipe.recorded(dir))

@@ -89,7 +89,7 @@ public final class TrackedJobs extends AbstractBehavior<TrackedJobs.Message> {
         } else if (job.trains() && job.state() != JobState.QUEUED && supersedes(job, jobs.get(job.dir()))) {
             JobView known = jobs.put(job.dir(), job);
             if (job.state().active()
-                    || (known != null && known.isDoubtful() != job.isDoubtful())
+                    || (known != null && hasOtherMark(job, known))
                     || job.changedMs() >= startedMs
                     || Files.exists(Path.of(job.dir(), RunTrackers.PENDING))) {
                 requestRecipe(job);
@@ -104,9 +104,13 @@ public final class TrackedJobs extends AbstractBehavior<TrackedJobs.Message> {
         }
         return job.id().equals(known.id())
                 ? job.state() != known.state()
-                        || job.isDoubtful() != known.isDoubtful()
+                        || hasOtherMark(job, known)
                         || !TrackedState.of(job).equals(TrackedState.of(known))
                 : job.changedMs() > known.changedMs();
+    }
+
+    private static boolean hasOtherMark(JobView job, JobView known) {
+        return job.isDoubtful() != known.isDoubtful() || job.isRevoked() != known.isRevoked();
     }
 
     private void requestRecipe(JobView job) {

@@ -46,8 +46,12 @@ class TrustPagesTest {
     }
 
     private String runPage(JobView job) {
+        return runPage(job, Language.EN);
+    }
+
+    private String runPage(JobView job, Language language) {
         return RunPage.render(
-                Language.EN,
+                language,
                 job,
                 cluster.snapshot(),
                 new ChartPanels.Run(job, new StepMetrics(0, Map.of()), List.of(), List.of(), "", List.of()),
@@ -169,5 +173,25 @@ class TrustPagesTest {
         assertThat(section(page, "group"))
                 .containsSubsequence("/runs/best", "/runs/worse", "/runs/failed", "/runs/spoiled", "Doubtful");
         assertThat(section(page, "means")).contains(">4.0000<");
+    }
+
+    private static Trust unchecked(Reason reason) {
+        return new Trust(Trust.State.UNCHECKED, reason, 0, false, List.of(WRONG));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldNameTheRevokedStepsTheirCardAndTheCommands(Language language) {
+        Reason revoked = ReasonCode.TRUST_REVOKED.of(11, 20, WRONG, "finder");
+        Trust start = unchecked(ReasonCode.TRUST_START_REVOKED.of(20, "/runs/a", revoked));
+        String steps = language == Language.EN ? WRONG + " took part in steps 11 to 20" : WRONG + " 参与了第 11 至 20 步";
+
+        assertThat(section(runPage(cluster.job("a", JobState.SUCCEEDED, unchecked(revoked)), language), "head"))
+                .contains(steps, ">steel ledger verify a --from 11", ">steel resume a<");
+        assertThat(section(runPage(cluster.job("b", JobState.STOPPED, unchecked(revoked)), language), "head"))
+                .contains(steps, ">steel fork b --at 10<");
+        assertThat(section(runPage(cluster.job("c", JobState.SUCCEEDED, start), language), "head"))
+                .contains(steps, "/runs/a", ">steel ledger verify c<")
+                .doesNotContain("steel resume");
     }
 }

@@ -21,7 +21,7 @@ import org.steelworks.ops.node.process.WorkerActor.Command;
 
 class DriverProbeTest {
     private static final Command ASK = new WorkerActor.Restart();
-    private static final DriverProbe.Answered ANSWER = new DriverProbe.Answered("GPU-1", DeviceKind.ANY);
+    private static final DriverProbe.Answered ANSWER = new DriverProbe.Answered("GPU-1", "", DeviceKind.ANY);
     private static final Reason HANGS = ReasonCode.DRIVER_HANGS.of(DriverProbe.PATIENCE.toSeconds());
 
     /** A message that the slot's actor has handled, and the probe's problem afterwards. */

@@ -169,7 +169,16 @@ public record CudaDevices(List<String> names, List<String> addresses) {
 
     /** Returns the UUID of a GPU that only this slot of the node has, or an empty string. Blocks on the driver. */
     public String uuidOf(int slot, int slots) {
-        List<String> uuids = names.isEmpty() || slotsOnDeviceOf(slot, slots) > 1 ? List.of() : uuids();
+        return names.isEmpty() || slotsOnDeviceOf(slot, slots) > 1 ? "" : uuidOf(slot);
+    }
+
+    /** Returns the UUID of a GPU that this slot shares with others, or an empty string. Blocks on the driver. */
+    public String sharedUuidOf(int slot, int slots) {
+        return !names.isEmpty() && slotsOnDeviceOf(slot, slots) > 1 ? uuidOf(slot) : "";
+    }
+
+    private String uuidOf(int slot) {
+        List<String> uuids = uuids();
         return uuids.size() == names.size() && !uuids.isEmpty() ? uuids.get(slot % uuids.size()) : "";
     }
 

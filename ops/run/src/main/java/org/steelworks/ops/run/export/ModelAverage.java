@@ -148,7 +148,8 @@ final class ModelAverage implements Closeable {
             line += compareStart(other, weights) + addLicence(other, path);
         }
         Trust state = ExportDetails.trust(other, path, log).orElse(Trust.UNKNOWN);
-        trust = state.state().compareTo(trust.state()) > 0 ? state : trust;
+        boolean isWorse = state.state().compareTo(trust.state()) > 0 || (state.isRevoked() && !trust.isMarked());
+        trust = isWorse ? state : trust;
         parts.add(weights);
         partLines.add(line);
     }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.run.trust;
 
+import java.util.stream.Stream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -80,30 +81,26 @@ public record ModelTrust(Path run, long step, String doubt) {
                 setAside ? "a rollback has set this checkpoint aside" + ADVICE : "");
     }
 
-    /** Returns the warning about a doubtful model, and otherwise empty. */
+    /** Returns the warning about a doubtful or revoked model, and otherwise empty. */
     public static Optional<String> warning(Path model) throws IOException {
         return of(model).flatMap(origin -> TrustText.warning(model, origin.trust()));
     }
 
     /** An export names its step in its model card. Inside the folder of its run, it also learns of later verdicts. */
     private static Optional<ModelTrust> ofExport(Path folder) throws IOException {
-        Path file = folder.resolve(ModelLicence.CARD);
-        if (!Files.isRegularFile(file)) {
-            return Optional.empty();
-        }
-        String card;
-        try (InputStream in = Files.newInputStream(file)) {
-            card = new String(in.readNBytes(MAX_CARD_BYTES), StandardCharsets.UTF_8);
-        }
+        String card = readCard(folder);
         Matcher origin = CARD_STEP.matcher(card);
         boolean hasStep = origin.find();
         long step = hasStep ? Long.parseLong(origin.group(1)) : 1;
-        if (card.contains("\n- " + TrustText.CARD_PREFIX + Trust.State.DOUBTFUL.key())) {
+        if (states(card, Trust.State.DOUBTFUL)) {
             return Optional.of(
                     new ModelTrust(folder, step, "its model card says that the weights may be wrong" + ADVICE));
         }
+        if (!hasStep) {
+            return Optional.empty();
+        }
         Path run = RunFolder.of(folder);
-        if (!hasStep || !origin.group(2).equals(FolderRecipe.digest(run))) {
+        if (!origin.group(2).equals(FolderRecipe.digest(run))) {
             return Optional.empty();
         }
         long chapter = CARD_CHAPTER
@@ -113,6 +110,35 @@ public record ModelTrust(Path run, long step, String doubt) {
                 .max()
                 .orElse(1);
         return Optional.of(new ModelTrust(run, step, "").copiedIn(chapter));
+    }
+
+    /** Returns an empty string for a folder without a model card. */
+    private static String readCard(Path folder) throws IOException {
+        Path file = folder.resolve(ModelLicence.CARD);
+        if (!Files.isRegularFile(file)) {
+            return "";
+        }
+        try (InputStream in = Files.newInputStream(file)) {
+            return new String(in.readNBytes(MAX_CARD_BYTES), StandardCharsets.UTF_8);
+        }
+    }
+
+    private static boolean states(String card, Trust.State state) {
+        return card.contains("\n- " + TrustText.CARD_PREFIX + state.key());
+    }
+
+    /**
+     * Returns the start for an export whose run is not known, such as a mean of several runs, if its card has a state. The
+     * card names no device, so any finding revokes its audits.
+     */
+    private static Optional<DeviceHistory.Start> statedStart(String model, String name) throws IOException {
+        String card = readCard(Path.of(model));
+        Matcher origin = CARD_STEP.matcher(card);
+        long step = origin.find() ? Math.max(1, Long.parseLong(origin.group(1))) : 1;
+        return Stream.of(Trust.State.UNCHECKED, Trust.State.AUDITED)
+                .filter(state -> states(card, state))
+                .findFirst()
+                .map(state -> new DeviceHistory.Start(name, step, List.of(Work.ofUnknownWorkers(step, state))));
     }
 
     /** Returns the origin of weights that were copied or loaded in a chapter. A repair since then has not changed them. */
@@ -157,8 +183,11 @@ public record ModelTrust(Path run, long step, String doubt) {
     public static void inherit(@Nullable String init, Path dir) throws IOException {
         Optional<ModelTrust> found = init == null ? Optional.empty() : of(Path.of(init));
         if (found.isEmpty()) {
-            // An earlier attempt may have had other weights.
-            if (AuditFile.read(dir).devices().start() != null) {
+            Optional<DeviceHistory.Start> stated = init == null ? Optional.empty() : statedStart(init, init);
+            if (stated.isPresent()) {
+                AuditFile.inherit(stated.get(), dir);
+            } else if (AuditFile.read(dir).devices().start() != null) {
+                // An earlier attempt had other weights.
                 Files.delete(dir.resolve(AuditFile.FILE));
             }
             return;
@@ -181,6 +210,11 @@ public record ModelTrust(Path run, long step, String doubt) {
                             ? AuditFile.startFrom(origin.run, TEACHER_PREFIX + origin.run, origin.step)
                             : origin.spoiledStart(TEACHER_PREFIX + teacher),
                     dir);
+            return;
+        }
+        Optional<DeviceHistory.Start> stated = statedStart(teacher, TEACHER_PREFIX + teacher);
+        if (stated.isPresent()) {
+            AuditFile.addStart(stated.get(), dir);
         }
     }
 

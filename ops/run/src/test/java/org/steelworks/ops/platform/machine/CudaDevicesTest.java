@@ -70,6 +70,8 @@ class CudaDevicesTest {
         assertThat(devices.uuidOf(1, 3)).isEqualTo(second);
         assertThat(devices.uuidOf(0, 3)).isEmpty();
         assertThat(devices.uuidOf(2, 3)).isEmpty();
+        assertThat(List.of(devices.sharedUuidOf(0, 3), devices.sharedUuidOf(1, 3), devices.sharedUuidOf(2, 3)))
+                .containsExactly(first, "", first);
         assertThat(new CudaDevices(List.of()).uuidOf(0, 1)).isEmpty();
     }
 }

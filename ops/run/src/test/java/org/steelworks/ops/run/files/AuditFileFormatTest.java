@@ -33,6 +33,23 @@ class AuditFileFormatTest {
 
         AuditFile.review(run, List.of(new Finding("GPU-1", "c/w0", "finder", Reason.plain("wrong"), true, 300, 0, 0)));
 
-        assertThat(Files.readString(file)).isEqualToIgnoringWhitespace(FILE.formatted("doubtful", "finder"));
+        assertThat(Files.readString(file)).isEqualToIgnoringWhitespace(withFirstStepsRevoked("doubtful"));
+    }
+
+    /** Release 0.4.0 left such a file as it was. Its finding has no shared GPU, and the device was readmitted. */
+    @Test
+    void shouldRevokeTheAuditsInTheFileOfAnEarlierRelease(@TempDir Path run) throws IOException {
+        Path file = Files.writeString(run.resolve(AuditFile.FILE), FILE.formatted("audited", ""));
+        Finding stored = new Finding("GPU-1", "c/w0", "finder", Reason.plain("wrong"), true, 300, 200, 400);
+
+        AuditFile.review(run, List.of(stored));
+
+        assertThat(Files.readString(file)).isEqualToIgnoringWhitespace(withFirstStepsRevoked("unchecked"));
+    }
+
+    /** No record names the devices of the first two steps, so every finding revokes their audit. */
+    private static String withFirstStepsRevoked(String lastState) {
+        return FILE.formatted(lastState, "finder")
+                .replace("\"audited\", \"found_by\": \"\"", "\"unchecked\", \"found_by\": \"finder\"");
     }
 }

@@ -44,13 +44,15 @@ class AuditFileTest {
         assertThat(review.trust().isRepairable()).isTrue();
         assertThat(review.trust().lastGoodStep()).isEqualTo(10);
         assertThat(AuditFile.review(run, List.of())).contains(review);
-        assertThat(AuditFile.read(run).trustAt(10).state()).isEqualTo(Trust.State.AUDITED);
+        assertThat(AuditFile.read(run).trustAt(10).revokedSteps()).contains(new Trust.Steps(1, 10));
     }
 
     @Test
     void shouldLeaveTheFoldersThatAFindingDoesNotConcern() throws IOException {
         Path run = writeRun();
-        String before = Files.readString(run.resolve(AuditFile.FILE));
+        // The file does not name the devices of audited steps, so every finding would concern those.
+        String before = Files.readString(run.resolve(AuditFile.FILE)).replace("step\": 10", "step\": 0");
+        Files.writeString(run.resolve(AuditFile.FILE), before);
         Finding other = new Finding("gpu-1/w0", "gpu-1/w0", "other", Reason.plain("wrong"), true, 5, 0, 0);
 
         assertThat(AuditFile.review(run, List.of(other)).orElseThrow().trust().state())
