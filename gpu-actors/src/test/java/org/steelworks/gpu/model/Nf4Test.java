@@ -149,7 +149,7 @@ class Nf4Test {
                 .isEqualTo("111ba2fdb9fce907c73871a42bced4f5499069b8cb160e4a6926c30b198055df");
     }
 
-    private static MergedAdapter addRandomAdapter(FloatBuffer matrix, int inputs, int rank) {
+    static MergedAdapter addRandomAdapter(FloatBuffer matrix, int inputs, int rank) {
         Random random = new Random(matrix.limit() + rank);
         float[] a = new float[rank * inputs];
         float[] b = new float[matrix.limit() / inputs * rank];
