@@ -55,7 +55,7 @@ class CustomDataEvalTest {
      */
     @Test
     void shouldScoreEachTokenOnceForBitsPerByte() throws IOException {
-        String text = "é1".repeat(100);
+        String text = "é1".repeat(200);
 
         ScoreReport report = run(EvalTask.BITS_PER_BYTE, "text.txt", text);
 
@@ -64,9 +64,12 @@ class CustomDataEvalTest {
                             loaded.tokenizer().specialTokens().eos().stream(),
                             IntStream.of(loaded.tokenizer().encode(text)))
                     .toArray();
-            double nats = loss(loaded, ids, 0, 257) + loss(loaded, ids, 44, 301) - loss(loaded, ids, 44, 257);
+            double nats = loss(loaded, ids, 0, 257)
+                    + loss(loaded, ids, 256, 513)
+                    + loss(loaded, ids, 344, 601)
+                    - loss(loaded, ids, 344, 513);
             // The two sums differ only in the order of their terms.
-            assertThat(report.primaryScoreByTask().get("bpb")).isCloseTo(nats / 300 / Math.log(2), within(1e-9));
+            assertThat(report.primaryScoreByTask().get("bpb")).isCloseTo(nats / 600 / Math.log(2), within(1e-9));
         }
     }
 

@@ -5,22 +5,34 @@ import static org.assertj.core.api.Assertions.within;
 
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.tensor.Bfloat16;
 
 /** Tests that {@link SamplingRule} samples the same tokens as the reference {@link SortingSampler}. */
 class SamplingEquivalenceTest {
     private static final double[] TEMPERATURES = {0, 1, 1, 1, 0.7, 0.05, 3, 1e-42};
-    private static final int[] TOP_KS = {0, 0, 0, 1, 50, 300, 100_000};
+    private static final int[] TOP_KS = {0, 0, 0, 0, 0, 0, 1, 2, 50, 128, 129, 300, 600, 100_000};
+    private static final double[] MIN_PS = {0, 0, 0, 1e-30, 0.001, 0.05, 0.3, 0.9, 1};
+    private static final double[] REPETITION_PENALTIES = {1, 1, 1.3, 0.6};
+    private static final double[] PENALTIES = {0, 0, 0.4, -0.2, 2};
+
+    /** On both sides of the limit of exact arithmetic, and of one, two and three blocks of weights. */
+    private static final int[] VOCABULARIES = {127, 128, 129, 255, 256, 257, 512, 513, 768, 769};
+
     private static final double[] TOP_PS = {1, 1, 0.9, 0.5, 0.999, 1 - 1e-13, 1e-4, Double.MIN_VALUE};
     private static final float[] SPECIAL = {Float.NaN, Float.POSITIVE_INFINITY, Float.NEGATIVE_INFINITY, -0f, 0f};
 
     private static float[] logits(Random random) {
-        float[] logits = new float[1 + random.nextInt(random.nextBoolean() ? 40 : 1500)];
-        double stdDev = new double[] {0, 0.01, 1, 4, 30, 400}[random.nextInt(6)];
+        int vocabSize = random.nextInt(4) == 0
+                ? VOCABULARIES[random.nextInt(VOCABULARIES.length)]
+                : 1 + random.nextInt(random.nextInt(3) == 0 ? 40 : 1500);
+        float[] logits = new float[vocabSize];
+        double stdDev = new double[] {0, 0.01, 1, 1, 2, 4, 30, 400}[random.nextInt(8)];
         int kind = random.nextInt(6);
         for (int i = 0; i < logits.length; i++) {
             logits[i] = (float) (random.nextGaussian() * stdDev);
@@ -35,57 +47,126 @@ class SamplingEquivalenceTest {
         return logits;
     }
 
-    private static Sampling sampling(Random random) {
+    private static double any(Random random, double[] values) {
+        return values[random.nextInt(values.length)];
+    }
+
+    /** Half of the tokens are among the four most likely ones, so that they repeat and their penalties matter. */
+    private static int[] context(Random random, float[] logits) {
+        int[] likely = TopLogProbs.of(logits, 0, 4).ids();
+        return IntStream.range(0, 12)
+                .map(i -> random.nextBoolean() ? likely[random.nextInt(likely.length)] : random.nextInt(logits.length))
+                .toArray();
+    }
+
+    /** Draws each option independently. A bias applies to tokens of the context, and to others. */
+    private static Sampling sampling(Random random, int[] context, int vocabSize) {
+        Map<Integer, Double> bias = new HashMap<>();
+        for (int i = random.nextInt(6) - 2; i > 0; i--) {
+            bias.put(i % 2 == 0 ? random.nextInt(vocabSize) : context[i], 3 * random.nextGaussian());
+        }
         return new Sampling(
-                TEMPERATURES[random.nextInt(TEMPERATURES.length)],
-                TOP_KS[random.nextInt(TOP_KS.length)],
-                TOP_PS[random.nextInt(TOP_PS.length)],
-                random.nextBoolean() ? 1 : 1.3,
+                any(random, TEMPERATURES),
+                random.nextInt(20) == 0 ? vocabSize - random.nextInt(2) : TOP_KS[random.nextInt(TOP_KS.length)],
+                any(random, TOP_PS),
+                any(random, MIN_PS),
+                any(random, REPETITION_PENALTIES),
                 random.nextLong(),
-                random.nextInt(4) > 0 ? LogitAdjustments.NONE : new LogitAdjustments(0.4, -0.2, Map.of(0, 2.0)));
+                new LogitAdjustments(any(random, PENALTIES), any(random, PENALTIES), bias));
     }
 
     @Test
     void shouldChooseTheSameTokenAndLeaveTheLogitsUnchanged() {
         Random random = new Random(1);
-        for (int i = 0; i < 12_000; i++) {
+        for (int i = 0; i < 16_000; i++) {
             float[] logits = logits(random);
             float[] logitsCopy = logits.clone();
-            int[] context = random.ints(6, 0, logits.length).toArray();
-            Sampling sampling = sampling(random);
+            int[] context = context(random, logits);
+            Sampling sampling = sampling(random, context, logits.length);
+            int generated = random.nextInt(context.length + 1);
 
-            assertThat(SamplingRule.next(logitsCopy, context, sampling, i % 7))
+            assertThat(SamplingRule.next(logitsCopy, context, sampling, generated))
                     .as("case %d, %s", i, sampling)
-                    .isEqualTo(SortingSampler.next(logits, context, sampling, i % 7));
+                    .isEqualTo(SortingSampler.next(logits, context, sampling, generated));
             assertThat(Arrays.equals(logitsCopy, logits)).isTrue();
         }
+    }
+
+    @Test
+    void shouldChooseTheSameTokenAmongAllowedOnes() {
+        Random random = new Random(6);
+        for (int i = 0; i < 4000; i++) {
+            float[] logits = new float[1 + random.nextInt(900)];
+            BitSet allowed = new BitSet();
+            allowed.set(random.nextInt(logits.length));
+            double share = random.nextDouble();
+            for (int id = 0; id < logits.length; id++) {
+                logits[id] = (float) (2 * random.nextGaussian());
+                allowed.set(id, allowed.get(id) || random.nextDouble() < share);
+            }
+            int[] context = context(random, logits);
+            Sampling sampling = sampling(random, context, logits.length);
+            int token = SamplingRule.next(logits, context, sampling, i % 13, allowed);
+            int expected = SortingSampler.next(logits, context, sampling, i % 13, allowed::get);
+            if (!allowed.get(expected)) {
+                // The smallest temperature makes the logits infinite, which leaves no probabilities.
+                Sampling greedy = new Sampling(0, 0, 1, sampling.repetitionPenalty(), 0, sampling.adjustments());
+                expected = SortingSampler.next(logits, context, greedy, i % 13, allowed::get);
+            }
+
+            assertThat(token).as("case %d, %s", i, sampling).isEqualTo(expected);
+        }
+    }
+
+    @Test
+    void shouldKeepEveryOptionWithAnotherSeed() {
+        LogitAdjustments adjustments = new LogitAdjustments(0.4, 0.2, Map.of(1, 2.0));
+
+        assertThat(new Sampling(0.7, 50, 0.9, 0.05, 1.3, 1, adjustments).withSeed(2))
+                .isEqualTo(new Sampling(0.7, 50, 0.9, 0.05, 1.3, 2, adjustments));
     }
 
     /** Top-p sets most of these tokens aside, by a limit that rises from block to block. */
     @Test
     void shouldChooseTheSameTokenFromALargeVocabulary() {
         Random random = new Random(4);
-        for (int i = 0; i < 60; i++) {
+        for (int i = 0; i < 90; i++) {
             double deviation = 0.5 + 6 * random.nextDouble();
             float[] logits = new float[20_000];
             for (int id = 0; id < logits.length; id++) {
                 // Logits in bf16 have many ties.
                 logits[id] = Bfloat16.value(Bfloat16.of((float) (deviation * random.nextGaussian())));
             }
-            Sampling sampling = new Sampling(0.5 + random.nextDouble(), 0, 1 - 0.5 * random.nextDouble(), 1, i);
+            int[] context = context(random, logits);
+            Sampling drawn = sampling(random, context, logits.length);
+            Sampling sampling = new Sampling(
+                    0.5 + random.nextDouble(),
+                    i % 3 == 0 ? 5000 : 0,
+                    1 - 0.5 * random.nextDouble(),
+                    drawn.minP(),
+                    drawn.repetitionPenalty(),
+                    i,
+                    drawn.adjustments());
 
-            assertThat(SamplingRule.next(logits, new int[0], sampling, 0))
-                    .as("case %d", i)
-                    .isEqualTo(SortingSampler.next(logits, new int[0], sampling, 0));
+            assertThat(SamplingRule.next(logits, context, sampling, 6))
+                    .as("case %d, %s", i, sampling)
+                    .isEqualTo(SortingSampler.next(logits, context, sampling, 6));
         }
     }
 
     @Test
     void shouldChooseTheSameTokenNearCdfBoundaries() {
         Random random = new Random(2);
-        for (int i = 0; i < 400; i++) {
+        for (int i = 0; i < 800; i++) {
             float[] logits = logits(random);
-            Sampling sampling = new Sampling(1, 0, i % 2 == 0 ? 1 : 0.5, 1, 0);
+            Sampling sampling = new Sampling(
+                    i % 5 == 0 ? 0.7 : 1,
+                    i % 3 == 0 ? 300 : 0,
+                    i % 2 == 0 ? 1 : 0.5,
+                    any(random, MIN_PS),
+                    1,
+                    0,
+                    LogitAdjustments.NONE);
             double[] probabilities = SortingSampler.probabilities(logits, new int[0], sampling);
             double boundary = 0;
             for (int id = random.nextInt(logits.length); id >= 0; id--) {
@@ -161,7 +242,10 @@ class SamplingEquivalenceTest {
             BitSet allowed = new BitSet();
             random.ints(1 + random.nextInt(5), 0, logits.length).forEach(allowed::set);
 
-            assertThat(allowed.get(SamplingRule.next(logits, new int[0], sampling(random), 0, allowed)))
+            int[] context = context(random, logits);
+            Sampling sampling = sampling(random, context, logits.length);
+
+            assertThat(allowed.get(SamplingRule.next(logits, context, sampling, 0, allowed)))
                     .isTrue();
         }
     }

@@ -1,6 +1,7 @@
 package org.steelworks.gpu.generate;
 
 import java.util.Arrays;
+import java.util.function.IntPredicate;
 
 /**
  * The sort-based reference sampler, as used in released versions. The current sampler must produce the same tokens so
@@ -14,15 +15,35 @@ final class SortingSampler {
      * is the prompt.
      */
     static int next(float[] logits, int[] context, Sampling sampling, int generated) {
+        return next(logits, context, sampling, generated, id -> true);
+    }
+
+    /** Samples as if the tokens that are not allowed had no probability. */
+    static int next(float[] logits, int[] context, Sampling sampling, int generated, IntPredicate allowed) {
         float[] penalised = applyRepetitionPenalty(logits, context, sampling.repetitionPenalty());
-        if (!sampling.adjustments().equals(LogitAdjustments.NONE)) {
-            sampling.adjustments()
-                    .apply(penalised, Arrays.copyOfRange(context, context.length - generated, context.length));
+        int[] counts = new int[logits.length];
+        for (int i = context.length - generated; i < context.length; i++) {
+            counts[context[i]]++;
+        }
+        for (int id = 0; id < logits.length; id++) {
+            penalised[id] = allowed.test(id)
+                    ? adjusted(penalised[id], id, counts[id], sampling.adjustments())
+                    : Float.NEGATIVE_INFINITY;
         }
         if (sampling.greedy()) {
             return argmax(penalised);
         }
         return choose(filteredProbabilities(penalised, sampling), SamplingRule.uniform(sampling.seed(), generated));
+    }
+
+    /** Each occurrence of a generated token is subtracted alone, and rounded to fp32. */
+    private static float adjusted(float logit, int id, int occurrences, LogitAdjustments adjustments) {
+        Double bias = adjustments.bias().get(id);
+        float result = bias == null ? logit : (float) (logit + bias);
+        for (int i = 0; i < occurrences; i++) {
+            result = (float) (result - (adjustments.frequencyPenalty() + (i == 0 ? adjustments.presencePenalty() : 0)));
+        }
+        return result;
     }
 
     /** Returns each token's probability, which is exactly 0 for filtered tokens. The temperature must not be 0. */
@@ -47,6 +68,11 @@ final class SortingSampler {
         }
         if (sampling.topP() < 1) {
             applyTopP(scaled, keep, kept, maxLogit, sampling.topP());
+        }
+        for (int i = 0; i < scaled.length; i++) {
+            if (StrictMath.exp((double) scaled[i] - maxLogit) < sampling.minP()) {
+                keep[i] = false;
+            }
         }
         return softmax(scaled, keep, maxLogit);
     }
