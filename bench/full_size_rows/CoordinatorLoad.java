@@ -241,7 +241,7 @@ final class CoordinatorLoad {
         private void receive(Object message) {
             if (message instanceof SlotProtocol.Claim claim) {
                 coordinator = claim.coordinator();
-                coordinator.tell(new SlotProtocol.Claimed(member.worker(), "", "", self));
+                coordinator.tell(new SlotProtocol.Claimed(member.worker(), "", self));
                 offer();
             } else if (message instanceof SlotProtocol.Deliver deliver) {
                 deliver(deliver.message());

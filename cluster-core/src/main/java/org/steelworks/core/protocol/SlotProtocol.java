@@ -76,7 +76,12 @@ public final class SlotProtocol {
      * @param gpu the UUID of a GPU that only this worker has, or empty
      * @param sharedGpu the UUID of a GPU that this worker shares with others, or empty
      */
-    public record Claimed(WorkerId worker, String gpu, String sharedGpu, ActorRef<ToSlot> slot) implements FromSlot {}
+    public record Claimed(WorkerId worker, String gpu, String sharedGpu, ActorRef<ToSlot> slot) implements FromSlot {
+        /** Creates the answer of a worker that shares no GPU. */
+        public Claimed(WorkerId worker, String gpu, ActorRef<ToSlot> slot) {
+            this(worker, gpu, "", slot);
+        }
+    }
 
     /** The claim failed because the slot is assigned to another run. */
     public record Busy(WorkerId worker, ActorRef<ToSlot> slot, RunId run) implements FromSlot {}
