@@ -184,8 +184,8 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
         List<WorkSpan> next = new ArrayList<>();
         Map<String, Integer> lastAudited = new HashMap<>();
         for (WorkSpan each : spans().toList()) {
-            boolean vouched = each.isUndecided()
-                    && passed.contains(each.participant().device());
+            boolean vouched =
+                    each.isUndecided() && passed.contains(each.participant().device());
             WorkSpan ended = vouched ? each.closedAt(step, nowMs).with(new Standing.Audited()) : each;
             if (ended.steps().affects(Long.MAX_VALUE)) {
                 append(next, lastAudited, ended);
@@ -250,7 +250,10 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
                 stored(spans().map(change)),
                 start == null
                         ? null
-                        : new Start(start.run(), start.step(), stored(start.spans().stream().map(change))));
+                        : new Start(
+                                start.run(),
+                                start.step(),
+                                stored(start.spans().stream().map(change))));
     }
 
     /** A finding doubts only undecided work, so it sends no run back beyond a clean audit. */
@@ -317,7 +320,8 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
 
     /** Returns the run's own revoked work, without that of devices which finished no step. */
     public List<Work> revokedWork() {
-        return stored(spans().filter(each -> each.isRevoked() && each.steps().from() <= each.steps().to()));
+        return stored(spans().filter(each ->
+                each.isRevoked() && each.steps().from() <= each.steps().to()));
     }
 
     /** Returns the steps before the latest work that ended without an audit. A later finding may send the run back to them. */

@@ -1,8 +1,8 @@
 package org.steelworks.core.device;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import org.jspecify.annotations.Nullable;
-import com.fasterxml.jackson.annotation.JsonIgnore;
 import org.steelworks.core.reason.Reason;
 
 /**
@@ -26,7 +26,15 @@ public record Finding(
         long liftedMs,
         @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String sharedGpu) {
     /** Creates a finding about a device that its worker does not share. */
-    public Finding(String device, String worker, String job, Reason reason, boolean proven, long foundMs, long cleanMs, long liftedMs) {
+    public Finding(
+            String device,
+            String worker,
+            String job,
+            Reason reason,
+            boolean proven,
+            long foundMs,
+            long cleanMs,
+            long liftedMs) {
         this(device, worker, job, reason, proven, foundMs, cleanMs, liftedMs, null);
     }
 

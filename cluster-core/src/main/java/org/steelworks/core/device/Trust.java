@@ -1,8 +1,8 @@
 package org.steelworks.core.device;
 
-import java.util.Optional;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.util.List;
+import java.util.Optional;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.Keyed;
@@ -66,7 +66,8 @@ public record Trust(State state, Reason reason, long lastGoodStep, boolean inher
         }
         List<Reason> arguments = reason.arguments();
         return Optional.of(new Steps(
-                Long.parseLong(arguments.get(0).literal()), Long.parseLong(arguments.get(1).literal())));
+                Long.parseLong(arguments.get(0).literal()),
+                Long.parseLong(arguments.get(1).literal())));
     }
 
     /** Whether resuming the run computes the doubtful steps again. */

@@ -74,21 +74,33 @@ final class TrustRule {
     }
 
     private static Optional<Trust> revocation(long step, List<WorkSpan> work) {
-        List<WorkSpan> revoked =
-                affecting(step, Trust.State.UNCHECKED, work).filter(WorkSpan::isRevoked).toList();
+        List<WorkSpan> revoked = affecting(step, Trust.State.UNCHECKED, work)
+                .filter(WorkSpan::isRevoked)
+                .toList();
         if (revoked.isEmpty()) {
             return Optional.empty();
         }
         long from = firstStep(revoked.stream()).orElseThrow();
         long to = Math.min(
-                step, revoked.stream().mapToLong(each -> each.steps().lastAffected()).max().orElseThrow());
-        List<WorkSpan> known =
-                revoked.stream().filter(each -> each.participant().hasKnownDevice()).toList();
-        List<String> labels = known.stream().map(each -> label(each.participant())).distinct().toList();
+                step,
+                revoked.stream()
+                        .mapToLong(each -> each.steps().lastAffected())
+                        .max()
+                        .orElseThrow());
+        List<WorkSpan> known = revoked.stream()
+                .filter(each -> each.participant().hasKnownDevice())
+                .toList();
+        List<String> labels =
+                known.stream().map(each -> label(each.participant())).distinct().toList();
         Reason reason = known.isEmpty()
-                ? ReasonCode.TRUST_REVOKED_UNKNOWN.of(from, to, revoked.get(0).standing().job())
-                : ReasonCode.TRUST_REVOKED.of(from, to, Names.of(labels), known.get(0).standing().job());
-        List<String> devices = known.stream().map(each -> each.participant().device()).distinct().toList();
+                ? ReasonCode.TRUST_REVOKED_UNKNOWN.of(
+                        from, to, revoked.get(0).standing().job())
+                : ReasonCode.TRUST_REVOKED.of(
+                        from, to, Names.of(labels), known.get(0).standing().job());
+        List<String> devices = known.stream()
+                .map(each -> each.participant().device())
+                .distinct()
+                .toList();
         return Optional.of(new Trust(Trust.State.UNCHECKED, reason, 0, false, devices));
     }
 

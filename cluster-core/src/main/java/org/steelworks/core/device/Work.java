@@ -55,7 +55,7 @@ public record Work(
                 span.generation(),
                 span.standing().state(),
                 span.standing().job(),
- participant instanceof Participant.SharedGpu shared ? shared.card() : null);
+                participant instanceof Participant.SharedGpu shared ? shared.card() : null);
     }
 
     WorkSpan toSpan() {

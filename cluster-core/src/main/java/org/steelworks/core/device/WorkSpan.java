@@ -54,7 +54,9 @@ record WorkSpan(Participant participant, StepRange steps, TimeRange time, long g
 
     /** Whether the same device did the earlier work, with the same standing, and no step lies between the two. */
     boolean continues(WorkSpan earlier) {
-        return participant.equals(earlier.participant) && standing.equals(earlier.standing) && earlier.steps.to() == steps.from() - 1;
+        return participant.equals(earlier.participant)
+                && standing.equals(earlier.standing)
+                && earlier.steps.to() == steps.from() - 1;
     }
 
     /** Returns this ended work, beginning with the first step and the time of the work that it continues. */

@@ -1,11 +1,11 @@
 package org.steelworks.core.job;
 
-import org.steelworks.core.reason.ReasonCode;
 import java.util.List;
 import java.util.Optional;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.schedule.Policy;
 
 /** Decides requests to stop, resume, reprioritize, scale or delete a job. */

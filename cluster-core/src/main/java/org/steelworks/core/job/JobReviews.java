@@ -1,6 +1,5 @@
 package org.steelworks.core.job;
 
-import org.steelworks.core.reason.ReasonCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -20,6 +19,7 @@ import org.steelworks.core.device.Finding;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Futures;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * Applies the cluster's findings to the folders of training jobs that have no run, and journals each job's state. The

@@ -1,6 +1,5 @@
 package org.steelworks.core.run;
 
-import org.steelworks.core.device.Participant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +11,7 @@ import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.device.Dispute;
 import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.device.Finding;
+import org.steelworks.core.device.Participant;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
@@ -279,7 +279,8 @@ final class RunDevices {
     /** A repair that restarts after its rollback must not return further, to steps that are only revoked. */
     private boolean needsRepair(Trust trust) {
         return trust.isRepairable()
-                || (trust.revokedSteps().isPresent() && ledgerStep >= assignment.plan().lastStep());
+                || (trust.revokedSteps().isPresent()
+                        && ledgerStep >= assignment.plan().lastStep());
     }
 
     /** Returns the findings that cause a doubt, and whose devices the cluster has not excluded. */

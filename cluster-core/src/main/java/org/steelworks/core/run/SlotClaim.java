@@ -36,7 +36,12 @@ public final class SlotClaim {
     /**
      * @param gpu see {@link SlotProtocol.Claimed#gpu}
      * @param runsMayMove whether a run may move from this node to one that does not share its folders */
-    public SlotClaim(WorkerId worker, Supplier<String> gpu, Supplier<String> sharedGpu, ActorRef<SlotProtocol.ToSlot> slot, boolean runsMayMove) {
+    public SlotClaim(
+            WorkerId worker,
+            Supplier<String> gpu,
+            Supplier<String> sharedGpu,
+            ActorRef<SlotProtocol.ToSlot> slot,
+            boolean runsMayMove) {
         this.worker = worker;
         this.gpu = gpu;
         this.sharedGpu = sharedGpu;

@@ -165,8 +165,11 @@ class DeviceHistoryVerdictsTest {
 
         assertThat(history(audited, marked, ended("a", 5, 6).recordedTo(8), work("b"))
                         .withFindings(findings))
-                .isEqualTo(
-                        history(ended("a", 1, 2).revokedBy("finder"), marked, ended("a", 5, 6).recordedTo(8).foundBy("finder"), work("b")));
+                .isEqualTo(history(
+                        ended("a", 1, 2).revokedBy("finder"),
+                        marked,
+                        ended("a", 5, 6).recordedTo(8).foundBy("finder"),
+                        work("b")));
     }
 
     @Test

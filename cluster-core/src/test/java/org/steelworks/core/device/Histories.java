@@ -99,7 +99,8 @@ public final class Histories {
         }
 
         public Work build() {
-            return new Work(worker, device, from, to, recordedTo, sinceMs, untilMs, generation, state, foundBy, sharedGpu);
+            return new Work(
+                    worker, device, from, to, recordedTo, sinceMs, untilMs, generation, state, foundBy, sharedGpu);
         }
     }
 

@@ -1,17 +1,18 @@
 package org.steelworks.core.device;
 
-import static org.steelworks.core.device.Histories.workers;
-import static org.steelworks.core.device.Histories.work;
-import static org.steelworks.core.device.Histories.history;
-import static org.steelworks.core.device.Histories.found;
-import static org.steelworks.core.device.Histories.fork;
-import static org.steelworks.core.device.Histories.finding;
-import static org.steelworks.core.device.Histories.WRONG;
 import static org.assertj.core.api.Assertions.assertThat;
-import org.steelworks.core.device.Histories.WorkBuilder;
-import org.junit.jupiter.api.Test;
-import java.util.stream.Stream;
+import static org.steelworks.core.device.Histories.WRONG;
+import static org.steelworks.core.device.Histories.finding;
+import static org.steelworks.core.device.Histories.fork;
+import static org.steelworks.core.device.Histories.found;
+import static org.steelworks.core.device.Histories.history;
+import static org.steelworks.core.device.Histories.work;
+import static org.steelworks.core.device.Histories.workers;
+
 import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.device.Histories.WorkBuilder;
 
 /** How a finding takes the label {@code audited} from the work before the device's last clean audit. */
 class RevocationTest {
@@ -23,7 +24,8 @@ class RevocationTest {
 
     @Test
     void shouldNameTheStepsAndTheCardUnderItsEarlierWorkerWithoutADoubt() {
-        DeviceHistory history = history(audited("a", 1, 30), audited("b", 11, 20).on("GPU-1"))
+        DeviceHistory history = history(
+                        audited("a", 1, 30), audited("b", 11, 20).on("GPU-1"))
                 .withFindings(List.of(finding("GPU-1", "elsewhere", 200, 0)));
 
         Trust trust = history.trustAt(NEWEST);
@@ -39,7 +41,8 @@ class RevocationTest {
 
     @Test
     void shouldNeitherDoubtRevokedWorkLaterNorVouchForItAgain() {
-        DeviceHistory revoked = history(audited("a", 1, 10), work("a").steps(11, 12).during(200, 250))
+        DeviceHistory revoked = history(
+                        audited("a", 1, 10), work("a").steps(11, 12).during(200, 250))
                 .withFindings(found("a", 300, 0));
 
         DeviceHistory later = revoked.withFindings(found("a", 0, 0))
@@ -63,7 +66,8 @@ class RevocationTest {
         DeviceHistory history = history(audited("a", 1, 10), audited("b", 1, 10).on("GPU-2"));
         Finding unproven = new Finding("a", "a", "finder", WRONG, false, 1000, 0, 0);
 
-        assertThat(history.withFindings(List.of(unproven, finding("GPU-1", "b", 0, 0)))).isEqualTo(history);
+        assertThat(history.withFindings(List.of(unproven, finding("GPU-1", "b", 0, 0))))
+                .isEqualTo(history);
     }
 
     @Test
@@ -71,8 +75,8 @@ class RevocationTest {
         Finding shared = new Finding("a", "a", "finder", WRONG, true, 1000, 0, 0, "GPU-1");
         WorkBuilder training = work("b").from(11).sharing("GPU-1");
         WorkBuilder otherCard = audited("d", 1, 10).sharing("GPU-2");
-        DeviceHistory history =
-                history(audited("b", 1, 10).sharing("GPU-1"), audited("c", 1, 10).on("GPU-1"), training, otherCard);
+        DeviceHistory history = history(
+                audited("b", 1, 10).sharing("GPU-1"), audited("c", 1, 10).on("GPU-1"), training, otherCard);
         DeviceHistory expected = history(
                 audited("b", 1, 10).sharing("GPU-1").revokedBy("finder"),
                 audited("c", 1, 10).on("GPU-1").revokedBy("finder"),
@@ -85,7 +89,8 @@ class RevocationTest {
                         .trustAt(10)
                         .isRevoked())
                 .isTrue();
-        assertThat(expected.withFindings(found("b", 0, 0)).trustAt(11).isDoubtful()).isTrue();
+        assertThat(expected.withFindings(found("b", 0, 0)).trustAt(11).isDoubtful())
+                .isTrue();
     }
 
     @Test
@@ -102,9 +107,15 @@ class RevocationTest {
 
     @Test
     void shouldRevokeAuditedWorkWhoseDeviceIsNotKnown() {
-        for (WorkBuilder unknown : List.of(audited("b", 1, 10).onUnknownDevice(), audited("", 1, 10).undated())) {
-            assertThat(history(unknown).withFindings(found("a", 200, 0)).trustAt(10).reason().english())
-                    .isEqualTo("no record names all devices of steps 1 to 10, and job finder has since found a device faulty");
+        for (WorkBuilder unknown : List.of(
+                audited("b", 1, 10).onUnknownDevice(), audited("", 1, 10).undated())) {
+            assertThat(history(unknown)
+                            .withFindings(found("a", 200, 0))
+                            .trustAt(10)
+                            .reason()
+                            .english())
+                    .isEqualTo(
+                            "no record names all devices of steps 1 to 10, and job finder has since found a device faulty");
         }
     }
 
@@ -122,7 +133,8 @@ class RevocationTest {
                 .allSatisfy(trust -> {
                     assertThat(trust.isRevoked()).isTrue();
                     assertThat(trust.revokedSteps()).isEmpty();
-                    assertThat(trust.reason().english()).contains("starts from step 10", "a took part in steps 1 to 10");
+                    assertThat(trust.reason().english())
+                            .contains("starts from step 10", "a took part in steps 1 to 10");
                 });
     }
 
@@ -133,7 +145,8 @@ class RevocationTest {
 
         DeviceHistory fork = revoked.plus(Stream.of(dispute)).asStartOf("parent", 30, 300);
 
-        assertThat(fork.withFindings(found("a", 200, 0)).trustAt(31).isDoubtful()).isTrue();
+        assertThat(fork.withFindings(found("a", 200, 0)).trustAt(31).isDoubtful())
+                .isTrue();
     }
 
     @Test

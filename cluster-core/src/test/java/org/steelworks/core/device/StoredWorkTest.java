@@ -81,7 +81,8 @@ class StoredWorkTest {
 
     @Test
     void shouldStoreRevokedWorkOnASharedGpu() throws JsonProcessingException {
-        String json = """
+        String json =
+                """
                 {"worker":"a/w0","device":"a/w0","from":1,"to":2,"recordedTo":0,"sinceMs":100,"untilMs":200,\
                 "generation":1,"state":"UNCHECKED","foundBy":"finder","sharedGpu":"GPU-1"}""";
 

@@ -1,6 +1,5 @@
 package org.steelworks.core.run;
 
-import org.steelworks.core.device.Trust;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.steelworks.core.device.Histories.WRONG;
 import static org.steelworks.core.device.Histories.finding;
@@ -25,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.device.Dispute;
 import org.steelworks.core.device.Finding;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -299,7 +299,8 @@ class RunDevicesTest {
         assertThat(run.disk.audits.trustAt(10).revokedSteps()).contains(new Trust.Steps(1, 10));
 
         run.disk.audits = audited;
-        assertThat(run.start(run.journal.get(0).event()).record().trustAt(10).isRevoked()).isTrue();
+        assertThat(run.start(run.journal.get(0).event()).record().trustAt(10).isRevoked())
+                .isTrue();
     }
 
     @Test
@@ -317,7 +318,8 @@ class RunDevicesTest {
         other.onGeneration(fromCheckpoint(1, 0, B, C));
         other.onCleanAudit(members(B, C), 10);
 
-        assertThat(run.disk.audits.trustAt(10).reason().english()).startsWith("b/w0 (GPU-1) took part in steps 1 to 10");
+        assertThat(run.disk.audits.trustAt(10).reason().english())
+                .startsWith("b/w0 (GPU-1) took part in steps 1 to 10");
         assertThat(other.takeDoubt()).isEmpty();
     }
 }

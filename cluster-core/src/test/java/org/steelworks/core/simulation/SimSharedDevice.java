@@ -1,15 +1,15 @@
 package org.steelworks.core.simulation;
 
-import java.util.stream.Stream;
-import org.steelworks.core.device.Trust;
 import static org.steelworks.core.simulation.SimWorld.MS;
 
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.steelworks.core.device.DeviceEvent;
 import org.steelworks.core.device.Finding;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.job.JobEvent;
@@ -217,8 +217,7 @@ public final class SimSharedDevice {
                 && job.files != null
                 && job.devices.isSpoiled()
                 && !isUntraceableIn(job)
-                && !trustsOf(job, view)
-                        .allMatch(trust -> trust.isDoubtful() || (trust.isRevoked() && hasEscaped(job)));
+                && !trustsOf(job, view).allMatch(trust -> trust.isDoubtful() || (trust.isRevoked() && hasEscaped(job)));
     }
 
     /** Whether a spoiled job or its folder is still {@code audited} after a verdict. */

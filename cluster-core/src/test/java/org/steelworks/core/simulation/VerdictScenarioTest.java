@@ -1,6 +1,5 @@
 package org.steelworks.core.simulation;
 
-import org.steelworks.core.run.machine.AuditSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -9,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.device.Work;
 import org.steelworks.core.job.JobState;
+import org.steelworks.core.run.machine.AuditSettings;
 
 /** Scenarios in which one job finds a device wrong that has spoiled another job. */
 class VerdictScenarioTest {
@@ -117,7 +117,8 @@ class VerdictScenarioTest {
             assertThat(Stream.of(before, audited, after)
                             .map(job -> scenario.view(job).trust().state()))
                     .containsExactly(Trust.State.UNCHECKED, Trust.State.UNCHECKED, Trust.State.DOUBTFUL);
-            assertThat(List.of(before, audited)).allMatch(job -> scenario.view(job).isRevoked());
+            assertThat(List.of(before, audited))
+                    .allMatch(job -> scenario.view(job).isRevoked());
         });
     }
 
@@ -155,8 +156,7 @@ class VerdictScenarioTest {
 
             assertThat(job.rollbacks).isOne();
             assertThat(job.chapter.step()).isPositive();
-            assertThat(scenario.view(job).trust().revokedSteps())
-                    .contains(new Trust.Steps(1, job.chapter.step()));
+            assertThat(scenario.view(job).trust().revokedSteps()).contains(new Trust.Steps(1, job.chapter.step()));
         });
     }
 

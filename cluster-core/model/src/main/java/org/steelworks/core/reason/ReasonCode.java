@@ -204,7 +204,8 @@ public enum ReasonCode {
     TRUST_UNCHECKED("nothing speaks against the steps after {0}, but no clean audit covers them"),
     TRUST_START_UNCHECKED("the run starts from step {0} of {1}, which no clean audit covers"),
     TRUST_REVOKED("{2} took part in steps {0} to {1}, and job {3} has since found it faulty"),
-    TRUST_REVOKED_UNKNOWN("no record names all devices of steps {0} to {1}, and job {2} has since found a device faulty"),
+    TRUST_REVOKED_UNKNOWN(
+            "no record names all devices of steps {0} to {1}, and job {2} has since found a device faulty"),
     TRUST_START_REVOKED("the run starts from step {0} of {1}, where {2}"),
     TRUST_UNREVIEWED("a device was found faulty, and the record of this run's devices in {0} cannot be read"),
     TRUST_DEVICE_WRONG(

@@ -1,6 +1,5 @@
 package org.steelworks.ops.cli.client;
 
-import org.steelworks.ops.run.trust.RevocationAdvice;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.PrintWriter;
 import java.util.Collection;
@@ -11,6 +10,7 @@ import java.util.Set;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.run.trust.RevocationAdvice;
 import org.steelworks.ops.run.trust.TrustJson;
 import org.steelworks.ops.run.trust.TrustText;
 
@@ -39,7 +39,9 @@ final class JobWarnings {
             String id = job.path("id").asText();
             boolean succeeded = job.path("state").asText().equals("succeeded");
             err.println(TrustText.jobWarning(
-                    id, trust, RevocationAdvice.of(id, trust, succeeded, job.path("step").asLong())));
+                    id,
+                    trust,
+                    RevocationAdvice.of(id, trust, succeeded, job.path("step").asLong())));
         }
     }
 

@@ -1,15 +1,9 @@
 package org.steelworks.ops.cli.trust;
 
-import com.fasterxml.jackson.databind.PropertyNamingStrategies;
-import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.core.reason.Reason;
-import org.steelworks.core.device.Finding;
-import org.steelworks.core.run.machine.AuditRecord;
-import org.steelworks.core.device.Participant;
-import org.steelworks.core.device.DeviceHistory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -18,8 +12,14 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.device.DeviceHistory;
+import org.steelworks.core.device.Finding;
+import org.steelworks.core.device.Participant;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.json.Mappers;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.eval.result.ResultFiles;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.run.files.AuditFile;
@@ -204,7 +204,13 @@ class TrustCommandsTest {
     private void auditAllSteps() throws IOException {
         DeviceHistory history = DeviceHistory.EMPTY
                 .onGeneration(1, List.of(new Participant.NamedDevice("n/w0")), 0, 0, 0, 100)
-                .onGeneration(2, List.of(new Participant.NamedDevice("n/w0"), new Participant.NamedDevice("n/w1")), 10, 1, 10, 150)
+                .onGeneration(
+                        2,
+                        List.of(new Participant.NamedDevice("n/w0"), new Participant.NamedDevice("n/w1")),
+                        10,
+                        1,
+                        10,
+                        150)
                 .onCleanAudit(20, 200)
                 .onEnd(20, 200);
         Files.write(
@@ -252,8 +258,10 @@ class TrustCommandsTest {
         ModelTrust.inheritFromTeacher(mean.toString(), folder.resolve("student"));
 
         for (Path child : List.of(folder.resolve("child"), folder.resolve("student"))) {
-            assertThat(ModelTrust.at(child, 1).reason().is(ReasonCode.TRUST_START_UNCHECKED)).isFalse();
-            assertThat(convict(child).reason().is(ReasonCode.TRUST_START_UNCHECKED)).isTrue();
+            assertThat(ModelTrust.at(child, 1).reason().is(ReasonCode.TRUST_START_UNCHECKED))
+                    .isFalse();
+            assertThat(convict(child).reason().is(ReasonCode.TRUST_START_UNCHECKED))
+                    .isTrue();
         }
     }
 }

@@ -1,6 +1,5 @@
 package org.steelworks.ops.transfer.mirror;
 
-import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.device.Finding;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.JobOwner;
@@ -298,7 +298,8 @@ class MirrorSafetyTest {
                 {"unchecked": [], "unverified": [], "disputed": [], "superseded": [], "faulty": [],
                  "devices": {"work": [{"worker": "gpu-2/w3", "device": "gpu-2/w3", "from": 1, "to": 2,
                   "since_ms": 1, "until_ms": 2, "state": "%s", "found_by": ""}]}}
-                """.formatted(state));
+                """
+                        .formatted(state));
         run.sync(9, 0);
         List<Finding> findings =
                 List.of(new Finding("gpu-2/w3", "gpu-2/w3", "other", Reason.plain("wrong"), true, 5, 0, 0));

@@ -1,11 +1,11 @@
 package org.steelworks.ops.node.dashboard;
 
-import org.steelworks.core.device.Work;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.steelworks.core.device.Work;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.ops.run.files.AuditFile;

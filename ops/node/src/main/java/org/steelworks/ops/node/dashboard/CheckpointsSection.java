@@ -54,7 +54,10 @@ record CheckpointsSection(Html html, Words words) {
         }
         Trust stored = audits.trustAt(step);
         boolean revoked = job.isRevoked()
-                && job.trust().revokedSteps().filter(steps -> step < steps.from()).isEmpty();
+                && job.trust()
+                        .revokedSteps()
+                        .filter(steps -> step < steps.from())
+                        .isEmpty();
         return revoked && !stored.isMarked() ? job.trust() : stored;
     }
 

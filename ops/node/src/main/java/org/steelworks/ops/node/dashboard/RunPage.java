@@ -1,6 +1,5 @@
 package org.steelworks.ops.node.dashboard;
 
-import org.steelworks.ops.run.trust.RevocationAdvice;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +24,7 @@ import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.files.Completions;
 import org.steelworks.ops.run.plan.Eta;
 import org.steelworks.ops.run.replay.VerifiedPart;
+import org.steelworks.ops.run.trust.RevocationAdvice;
 
 /** The page of one job: progress, curves, checkpoints, recipe, generations, workers and events. */
 final class RunPage {

@@ -595,7 +595,11 @@ class WorkerActorTest {
     @Test
     void shouldReassignAnOrphanedSlotAfterTheTimeout() {
         SlotClaim claim = new SlotClaim(
-                WORKER, () -> "", () -> "", kit.<SlotProtocol.ToSlot>createTestProbe().getRef(), false);
+                WORKER,
+                () -> "",
+                () -> "",
+                kit.<SlotProtocol.ToSlot>createTestProbe().getRef(),
+                false);
         SlotProtocol.Claim firstClaim = new SlotProtocol.Claim(setup("run-1"), coordinator.getRef());
         SlotProtocol.Claim other = new SlotProtocol.Claim(
                 setup("run-2"), kit.<SlotProtocol.FromSlot>createTestProbe().getRef());

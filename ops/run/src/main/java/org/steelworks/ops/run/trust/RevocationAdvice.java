@@ -20,7 +20,8 @@ public record RevocationAdvice(String check, Optional<String> recompute) {
         return trust.revokedSteps()
                 .map(steps -> new RevocationAdvice(
                         verify + " --from " + steps.from() + (steps.to() <= step ? " --to " + steps.to() : ""),
-                        Optional.of(succeeded ? "steel resume " + id : "steel fork " + id + " --at " + (steps.from() - 1))))
+                        Optional.of(
+                                succeeded ? "steel resume " + id : "steel fork " + id + " --at " + (steps.from() - 1))))
                 .orElseGet(() -> new RevocationAdvice(verify, Optional.empty()));
     }
 }

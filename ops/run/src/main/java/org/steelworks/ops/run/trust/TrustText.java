@@ -29,7 +29,8 @@ public final class TrustText {
     }
 
     private static String revoked(Object subject, Trust trust, String advice) {
-        return printable("warning: " + subject + " is unchecked: " + trust.reason().english() + ". " + advice);
+        return printable(
+                "warning: " + subject + " is unchecked: " + trust.reason().english() + ". " + advice);
     }
 
     private static String printable(String text) {
@@ -75,15 +76,19 @@ public final class TrustText {
                 : trust.inherited()
                         ? ". Repair that run with steel resume, and then fork it or start from it again"
                         : ". To compute the steps again, run " + repair;
-        return Optional.of(
-                printable("warning: " + subject + " is doubtful: " + trust.reason().english() + advice));
+        return Optional.of(printable(
+                "warning: " + subject + " is doubtful: " + trust.reason().english() + advice));
     }
 
     /** Describes a state without the names of machines, jobs or folders, because an exported file may be published. */
     public static String forExport(Trust trust) {
         return switch (trust.state()) {
-            case AUDITED -> "Each device passed an audit after its steps, and none had been found faulty at the time of this export.";
-            case UNCHECKED -> trust.isRevoked() ? "A device that was later found faulty may have computed some training steps." : "Nothing speaks against these weights, but audits do not cover every training step.";
+            case AUDITED ->
+                "Each device passed an audit after its steps, and none had been found faulty at the time of this export.";
+            case UNCHECKED ->
+                trust.isRevoked()
+                        ? "A device that was later found faulty may have computed some training steps."
+                        : "Nothing speaks against these weights, but audits do not cover every training step.";
             case DOUBTFUL ->
                 "These weights may be wrong, because a device that failed an audit may have computed "
                         + (trust.inherited()
