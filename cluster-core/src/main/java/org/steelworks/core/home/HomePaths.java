@@ -44,7 +44,7 @@ public record HomePaths(@Nullable String node, @Nullable String realNode, String
     }
 
     /** Resolves the links in as much of a path as exists. */
-    static Path real(Path path) {
+    public static Path real(Path path) {
         try {
             return path.toRealPath();
         } catch (IOException e) {

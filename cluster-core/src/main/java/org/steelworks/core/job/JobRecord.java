@@ -10,6 +10,7 @@ import org.steelworks.core.device.Trust;
 import org.steelworks.core.home.EarlierHomes;
 import org.steelworks.core.home.HomePaths;
 import org.steelworks.core.home.Relocation;
+import org.steelworks.core.jobfiles.JobFolder;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.schedule.WorkerHours;
@@ -92,6 +93,19 @@ public record JobRecord(String id, long version, Live live, Deletion deletion, W
                 ? EarlierHomes.infer(List.of(job.folder()), present)
                 : List.of(job.home().base());
         return Path.of(Relocation.ofRecord(earlier, present).path(job.dir()));
+    }
+
+    /** Like {@link #dirIn}, with what else describes the folder. Empty if the job was deleted. */
+    public Optional<JobFolder> folderIn(HomePaths present) {
+        return Optional.ofNullable(live)
+                .map(Live::job)
+                .map(Job::folder)
+                .map(at -> new JobFolder(at.job(), dirIn(present), at.recipe(), at.kind(), at.ended(), at.succeeded()));
+    }
+
+    /** Whether the job has a step or a result, so that its folder must exist. */
+    public boolean hasWorked() {
+        return live != null && (live.job().step() > 0 || live.job().state() == JobState.SUCCEEDED);
     }
 
     /** Returns empty while the job has a run, and if its folder is not meant to have the checkpoint. */

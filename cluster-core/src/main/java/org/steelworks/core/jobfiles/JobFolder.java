@@ -30,7 +30,15 @@ public record JobFolder(JobId job, Path dir, String recipe, RunKind kind, boolea
         }
     }
 
-    boolean isStageOf(JobFolder other) {
+    /** The job's {@code checkpoint.dir} or {@code prepare.out}, if its recipe has one. */
+    public List<Path> outputs() throws IOException {
+        return files().stream()
+                .filter(file -> file.purpose() == RecipeResource.Purpose.OUTPUT)
+                .map(RecipeResource.File::path)
+                .toList();
+    }
+
+    public boolean isStageOf(JobFolder other) {
         return other.kind == RunKind.PIPELINE
                 && other.dir.equals(dir.getParent())
                 && dir.getFileName().toString().matches("[0-9]+-" + kind.key());

@@ -1,11 +1,14 @@
 package org.steelworks.ops.cli.cluster;
 
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.steelworks.ops.admin.backup.NodeBackup;
+import org.steelworks.ops.admin.backup.Omission;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.ProgressLine;
@@ -20,7 +23,7 @@ import picocli.CommandLine.Spec;
         name = "backup",
         description = "Back up a control node's jobs, runs, tokens and keys to one file. The node may be running.",
         mixinStandardHelpOptions = true,
-        footer = {"", "Keep the file secret: it contains the cluster's tokens. steel restore FILE restores it."})
+        footer = {"", "Keep the file secret: it contains the cluster's tokens. steel restore FILE restores it.", "The command names what it omits. If the backup should have had that, it keeps the file and exits with 1."})
 public final class BackupCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
@@ -39,11 +42,23 @@ public final class BackupCommand implements Callable<Integer> {
         if (!Files.isDirectory(node)) {
             throw new CommandFailure(CommandFailure.NOT_FOUND, "there is no folder " + node);
         }
+        List<Omission> omissions;
         try (ProgressLine progress = Invocation.of(spec).progress("saving")) {
-            NodeBackup.write(node, out.toAbsolutePath(), (done, total) -> progress.show(done, total, megabytes(done)));
+            omissions = NodeBackup.write(node, out.toAbsolutePath(), (done, total) -> progress.show(done, total, megabytes(done)));
         }
-        spec.commandLine().getErr().println(out + ": " + megabytes(Files.size(out)) + " of " + node);
+        PrintWriter err = spec.commandLine().getErr();
+        omissions.forEach(omission -> err.println(line(omission)));
+        err.println(out + ": " + megabytes(Files.size(out)) + " of " + node);
+        if (omissions.stream().anyMatch(Omission::isFault)) {
+            throw new CommandFailure(
+                    CommandFailure.FAILED, out + " was written, but it is incomplete: see the warnings above");
+        }
         return 0;
+    }
+
+    /** A submitter chooses the names and targets of some links, so control characters are replaced. */
+    static String line(Omission omission) {
+        return (omission.isFault() ? "Warning: " : "Note: ") + omission.text().replaceAll("\\p{Cc}", "?");
     }
 
     static String megabytes(long bytes) {

@@ -4,9 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,12 +61,77 @@ class NodeBackupTest {
         });
         Disk.delete(node);
 
-        NodeBackup.restore(file, (done, total) -> {});
+        NodeRestore.run(file, null, null, (done, total) -> {});
 
         assertThat(run.resolve("checkpoints/step-00000010/manifest.json")).hasContent("manifest 10");
         assertThat(run.resolve("checkpoints/step-00000010/part-0")).hasContent("part 10");
         assertThat(run.resolve("ledger.jsonl")).hasContent("up to 20");
         assertThat(FactFolder.in(node).read(Fact.RESTORED)).isPresent();
+    }
+
+    /** Returns the restored ledger, after the run has changed it during the copy of its first chunk. */
+    private byte[] backUpWhile(byte[] ledger, Change change) throws IOException {
+        Files.write(run.resolve("ledger.jsonl"), ledger);
+        AtomicBoolean changed = new AtomicBoolean();
+        NodeBackup.write(node, file, (done, total) -> {
+            if (done > 1 << 20 && !changed.getAndSet(true)) {
+                try (RandomAccessFile open = new RandomAccessFile(run.resolve("ledger.jsonl").toFile(), "rw")) {
+                    change.apply(open);
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            }
+        });
+        assertThat(changed).isTrue();
+        Disk.delete(node);
+        NodeRestore.run(file, null, null, (done, total) -> {});
+        return Files.readAllBytes(run.resolve("ledger.jsonl"));
+    }
+
+    private interface Change {
+        void apply(RandomAccessFile ledger) throws IOException;
+    }
+
+    @Test
+    void shouldRestoreAFileThatChangesWhileItIsCopied() throws IOException {
+        byte[] ledger = new byte[(3 << 20) + 99];
+        new Random(1).nextBytes(ledger);
+        int cut = (2 << 20) + 5;
+
+        assertThat(backUpWhile(ledger, open -> open.setLength(4 << 20))).isEqualTo(ledger);
+        assertThat(backUpWhile(ledger, open -> open.setLength(cut))).isEqualTo(Arrays.copyOf(ledger, cut));
+        assertThat(backUpWhile(ledger, open -> open.setLength(5))).isEqualTo(Arrays.copyOf(ledger, 1 << 20));
+    }
+
+    @Test
+    void shouldFailIfTheCopyDiffersFromAnUnchangedFile() throws IOException {
+        Path weights = Files.write(run.resolve("weights"), new byte[(3 << 20) + 99]);
+
+        // The second chunk is wrong only while it is copied.
+        assertThatThrownBy(() -> NodeBackup.write(node, file, (done, total) -> {
+                    try (RandomAccessFile open = new RandomAccessFile(weights.toFile(), "rw")) {
+                        open.seek((1 << 20) + 1);
+                        open.write(done >> 20 == 1 ? 1 : 0);
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                }))
+                .hasMessageContaining("weights: its copy differs");
+        assertThat(file).doesNotExist();
+    }
+
+    @Test
+    void shouldReportProgressUpToTheSizeOfLinkedFiles() throws IOException {
+        Files.write(run.resolve("weights"), new byte[(3 << 20) + 99]);
+        Files.createSymbolicLink(node.resolve("jobs"), Files.move(node.resolve("jobs"), dir.resolve("large")));
+        long size = Files.size(node.resolve(".witness/_mark@1")) + (3 << 20) + 99 + "manifest 10part 10up to 10".length();
+        List<List<Long>> reports = new ArrayList<>();
+
+        NodeBackup.write(node, file, (done, total) -> reports.add(List.of(done, total)));
+        assertThat(reports).last().isEqualTo(List.of(size, size));
+        reports.clear();
+        NodeRestore.run(file, dir.resolve("copy"), null, (done, total) -> reports.add(List.of(done, total)));
+        assertThat(reports).last().isEqualTo(List.of(size, size));
     }
 
     private Path backUpWithJobsOutside() throws IOException {
@@ -78,12 +149,12 @@ class NodeBackupTest {
         Path jobs = backUpWithJobsOutside();
         Disk.delete(jobs);
 
-        NodeBackup.restore(file, (done, total) -> {});
+        NodeRestore.run(file, null, null, (done, total) -> {});
 
         assertThat(run.resolve("checkpoints/step-00000010/part-0")).hasContent("part 10");
         assertThat(jobs.toFile().list()).containsExactlyInAnyOrder("sft-0001", "sft-0002");
         assertThat(node.toFile().list()).containsExactly(FactFolder.NAME);
-        assertThat(JobsLocation.of(node)).contains(jobs);
+        assertThat(JobsLocation.of(node)).isEqualTo(jobs);
     }
 
     @Test
@@ -93,7 +164,7 @@ class NodeBackupTest {
         Disk.delete(run.resolve("checkpoints/step-00000010"));
         Disk.delete(jobs.resolve("sft-0002"));
 
-        NodeBackup.restore(file, (done, total) -> {});
+        NodeRestore.run(file, null, null, (done, total) -> {});
 
         assertThat(run.resolve("ledger.jsonl")).hasContent("up to 20");
         assertThat(run.resolve("checkpoints").toFile().list()).containsExactly("step-00000020");

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.admin.backup.NodeBackup;
+import org.steelworks.ops.admin.backup.NodeRestore;
 import org.steelworks.ops.admin.join.CertificateAuthority;
 import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.admin.join.LocalSettings;
@@ -64,7 +65,7 @@ class JoinedFolderTest {
         NodeBackup.write(node, zip, (done, total) -> {});
         Files.move(node, dir.resolve("lost"));
 
-        NodeBackup.restore(zip, (done, total) -> {});
+        NodeRestore.run(zip, null, null, (done, total) -> {});
 
         assertThat(journal).hasContent("jobs");
         assertThat(Files.getPosixFilePermissions(node)).isEqualTo(PosixFilePermissions.fromString("rwx------"));
