@@ -50,6 +50,29 @@ class SchedulerScenarioTest {
         });
     }
 
+    /** A deletion makes the scheduler try two snapshots. The simulated database refuses them all. */
+    @Test
+    void shouldStartAJobAfterManySnapshotsHaveFailed() {
+        Scenario.run(1, scenario -> {
+            for (SimJob ended :
+                    List.of(scenario.completeAlone(0), scenario.completeAlone(0), scenario.completeAlone(0))) {
+                int tried = scenario.world.journal.events(JobEvent.Alive.class).size();
+                scenario.world.user.delete(ended);
+                scenario.await(
+                        "two snapshots",
+                        () -> scenario.world
+                                        .journal
+                                        .events(JobEvent.Alive.class)
+                                        .size()
+                                >= tried + 2);
+            }
+
+            SimJob job = scenario.submit(1, 2);
+
+            scenario.awaitState(job, JobState.SUCCEEDED);
+        });
+    }
+
     @Test
     void shouldPauseOnlyTheLowestPriorityForAHigherOne() {
         Scenario.run(2, scenario -> {

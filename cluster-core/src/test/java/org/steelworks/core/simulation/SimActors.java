@@ -41,6 +41,7 @@ import scala.jdk.javaapi.FutureConverters;
  * a schedule. Pekko instantiates the public classes.
  */
 public final class SimActors {
+    /** As in {@code JobSettings}, no circuit breaker opens. An open one would also outlast its schedule. */
     private static final String CONFIG =
             """
             simulated-node = %2$d
@@ -63,6 +64,7 @@ public final class SimActors {
                 journal.plugin = simulated-journal
                 snapshot-store.plugin = pekko.persistence.no-snapshot-store
                 snapshot-store-plugin-fallback.plugin-dispatcher = pekko.actor.default-dispatcher
+                snapshot-store-plugin-fallback.circuit-breaker.max-failures = 2147483647
               }
             }
             simulated-journal {

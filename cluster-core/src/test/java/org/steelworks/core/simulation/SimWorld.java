@@ -322,7 +322,7 @@ public final class SimWorld {
                 .walk(frames -> frames.filter(frame -> frame.getMethodName().startsWith("should"))
                         .map(frame -> frame.getClassName().replaceAll(".*\\.", "") + "#" + frame.getMethodName())
                         .findFirst()
-                        .orElseThrow());
+                        .orElse("TEST"));
         return "Repeat it with: mvn test -pl cluster-core -am -Dsurefire.failIfNoSpecifiedTests=false -Dtest=" + test
                 + " -Dsteel.seed=" + seed;
     }
