@@ -41,7 +41,8 @@ final class ShareRule {
             int workers = Math.min(target.of(job), now.of(job) + now.room(job));
             if (others.isEmpty()) {
                 // The job keeps its grant for lost workers, so that they rejoin as soon as they return.
-                workers = Math.max(workers, Math.min(job.granted(), job.size().max()));
+                int kept = Math.max(workers, Math.min(job.granted(), job.size().max()));
+                workers = mustRunWith(workers, job, plan.queue()) ? workers : kept;
             } else if (workers < Math.min(job.size().max(), new Budget(capacity).room(job))) {
                 grants.reasons().put(job.job(), ReasonCode.SHARES_WORKERS.of(workers, JobNames.of(others)));
             }
@@ -57,6 +58,15 @@ final class ShareRule {
             }
         }
         return grants;
+    }
+
+    /** A run that has not begun waits for its minimum, unless its grant is lower. It must not idle while others wait for it. */
+    private static boolean mustRunWith(int workers, Demand job, List<MinimumPlan.Turn> queue) {
+        return workers > 0
+                && workers < job.size().min()
+                && queue.stream()
+                        .anyMatch(turn -> turn.standing() == MinimumPlan.Standing.BLOCKED
+                                && turn.job().competesWith(job));
     }
 
     /** Shares the workers without changing the jobs that hold their grant, as far as the minimums allow that. */

@@ -50,6 +50,20 @@ class SchedulerScenarioTest {
         });
     }
 
+    @Test
+    void shouldNotHoldWorkersForAStartThatHasLostItsMinimumWhileOthersWait() {
+        Scenario.run(2, scenario -> {
+            SimJob large = scenario.submit(2, 5);
+            scenario.await("the launch", () -> large.launch != null);
+            scenario.serveOnly(0);
+            SimJob small = scenario.submit(1, 2);
+
+            scenario.awaitState(small, JobState.SUCCEEDED);
+
+            assertThat(scenario.view(large).state()).isEqualTo(JobState.SUCCEEDED);
+        });
+    }
+
     /** A deletion makes the scheduler try two snapshots. The simulated database refuses them all. */
     @Test
     void shouldStartAJobAfterManySnapshotsHaveFailed() {
