@@ -251,6 +251,14 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
         }
         long lastStep = assignment.plan().lastStep();
         if (state.ended() != null && state.ended().completed() && state.ended().step() >= lastStep) {
+            if (hasBegunAgain(state, opened.history())) {
+                return Effect()
+                        .persist(List.of(
+                                new RunEvent.Ended(
+                                        assignment.fence(), state.ended().step(), false, ""),
+                                new RunEvent.Started(assignment.fence(), clock.millis())))
+                        .thenRun(newState -> context.getSelf().tell(opened));
+            }
             state.findings().forEach(finding -> parent.tell(new RunUpdate.Found(finding, assignment.excludesFaulty())));
             life.onResult(new RunUpdate.Finished(
                     state.ended().step(),
@@ -270,6 +278,12 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
         context.getSystem().receptionist().tell(Receptionist.subscribe(SlotProtocol.KEY, listings));
         timers.startTimerWithFixedDelay(new Input(RunDriver::onTick), TICK);
         return Effect().none().thenUnstashAll();
+    }
+
+    /** Whether the folder has a rollback that a journal which has gone back does not know. The run then resumes. */
+    private static boolean hasBegunAgain(RunState completed, RunStorage.History folder) {
+        return folder.chapter().number() > completed.chapter().number()
+                || folder.audits().rollback() != null;
     }
 
     // ---- running
