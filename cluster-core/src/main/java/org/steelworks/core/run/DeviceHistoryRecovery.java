@@ -20,12 +20,13 @@ final class DeviceHistoryRecovery {
 
     private final DeviceHistory known;
 
-    DeviceHistoryRecovery(RunState journal, RunStorage.History folder) {
+    /** @param lastGeneration see {@link RunAssignment#lastGeneration} */
+    DeviceHistoryRecovery(RunState journal, RunStorage.History folder, long lastGeneration) {
         this.journal = journal;
         this.folder = folder;
         long newestGeneration =
                 journal.plan() == null ? 0 : journal.plan().generation().number();
-        DeviceHistory stored = folder.audits().devices().inJournalWith(newestGeneration);
+        DeviceHistory stored = folder.audits().devices().inJournalWith(Math.max(newestGeneration, lastGeneration));
         this.predatesHistories = stored.equals(DeviceHistory.EMPTY) && folder.lastRecordedStep() > 0;
         this.known = predatesHistories
                 ? stored.plus(Stream.of(Work.ofUnknownWorkers(folder.lastRecordedStep(), Trust.State.UNCHECKED)))

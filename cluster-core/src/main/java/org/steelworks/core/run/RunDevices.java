@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.steelworks.core.device.DeviceHistory;
 import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.device.Dispute;
@@ -74,7 +75,7 @@ final class RunDevices {
         this.beginsRepair = assignment.purpose() == RunAssignment.Purpose.REPAIR;
         this.ledgerStep = folder.lastRecordedStep();
         this.stored = folder.audits();
-        DeviceHistoryRecovery recovery = new DeviceHistoryRecovery(state, folder);
+        DeviceHistoryRecovery recovery = new DeviceHistoryRecovery(state, folder, assignment.lastGeneration());
         this.record = stored.withDevices(recovery.known().withOwnFindings(ownFindings));
         recovery.completed(devices, environment.nowMs()).ifPresent(this::update);
         ownFindings.forEach(this::report);
@@ -110,6 +111,23 @@ final class RunDevices {
         return devices.exclusionOf(worker, cluster)
                 .filter(Exclusion::automatic)
                 .map(exclusion -> ReasonCode.DEVICE_EXCLUDED.of(exclusion.reason()));
+    }
+
+    /** Whether the run refuses this worker for a GPU that it no longer has. */
+    boolean isRefusedForAnotherGpu(WorkerId worker) {
+        String name = worker.toString();
+        if (!record.faulty().contains(name) || !(devices.participant(worker) instanceof Participant.OwnGpu gpu)) {
+            return false;
+        }
+        List<Finding> findings =
+                Stream.concat(ownFindings.stream(), cluster.findings().stream()).toList();
+        List<String> blamed = findings.stream()
+                .filter(finding -> finding.worker().equals(name))
+                .map(Finding::device)
+                .toList();
+        return !blamed.isEmpty()
+                && !blamed.contains(name)
+                && findings.stream().noneMatch(finding -> finding.device().equals(gpu.device()));
     }
 
     // ---- the run's own events

@@ -262,6 +262,9 @@ final class WorkerRoster {
             refuse(slot, offered.member(), exclusion.get());
             return;
         }
+        if (devices.isRefusedForAnotherGpu(offered.member().worker())) {
+            machine.verdicts().admit(offered.member().worker());
+        }
         if (chapters.beginsCorrectedChapter(offered.fingerprint())) {
             // Nothing is wrong with the worker, so no event reports it. The new chapter claims its slot again.
             machine.onExited(offered.member(), ReasonCode.CHAPTER_BEGINS.of(), nowNs());

@@ -31,6 +31,26 @@ class CardScenarioTest {
         });
     }
 
+    /** Without an exclusion in the cluster, only the run keeps the worker out. */
+    @Test
+    void shouldTakeARefusedWorkerBackOnceItHasAnotherCard() {
+        Scenario.runOnGpus(3, scenario -> {
+            SimSharedDevice device = scenario.world.sharedDevice;
+            device.excludesFaulty = false;
+            device.isAttended = false;
+            device.turnWrong(scenario.slot(0));
+            SimJob job = scenario.submitAudited(3, 60);
+            scenario.await("the rollback", () -> job.rollbacks > 0);
+            scenario.awaitMembers(job, 1, 2);
+
+            scenario.world.cards.replace(scenario.slot(0));
+
+            scenario.awaitMembers(job, 0, 1, 2);
+            scenario.finish();
+            assertThat(scenario.view(job).trust().state()).isEqualTo(Trust.State.AUDITED);
+        });
+    }
+
     @Test
     void shouldExcludeACardThatPassesAnAuditBeforeItsFindingIsStored() {
         Scenario.runOnGpus(3, scenario -> {
@@ -70,7 +90,7 @@ class CardScenarioTest {
         world.journal.refuses = event -> event instanceof JobEvent.DevicesChanged;
         scenario.await("the rollback", () -> job.rollbacks == 1);
         // The test, and not the scheduler, delays the exclusion.
-        world.disturbFor(60_000 * MS);
+        world.control.disturbance.extend(60_000 * MS);
         world.sharedDevice.recover();
         world.cards.swap(scenario.slot(0), scenario.slot(1));
         scenario.await("a clean audit of the card", () -> job.devices.escapedOwnAudit);
@@ -138,6 +158,7 @@ class CardScenarioTest {
             device.turnWrong(scenario.slot(0));
             SimJob job = scenario.submitAudited(3, 60);
             scenario.await("the first verdict", () -> job.rollbacks == 1);
+            scenario.serveOnly(1, 2, 3);
             scenario.world.cards.swap(scenario.slot(0), scenario.slot(1));
             scenario.await(
                     "the second verdict", () -> job.devices.record.faulty().size() == 2);
