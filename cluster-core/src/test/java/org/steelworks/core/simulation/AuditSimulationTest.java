@@ -68,6 +68,7 @@ class AuditSimulationTest {
         SimJob job = world.job();
         job.checkpoints.clear();
         job.corrupted = true;
+        job.devices.reachedWeights = true;
         job.devices.fault = Fault.GRADIENTS;
         job.ledger.replaceAll(step ->
                 step.step() < 6 ? step : job.reference.withDataChangeAfter(5).decision(step.step()));

@@ -179,7 +179,6 @@ final class ClusterSchedule {
     private void drain(SimSlot slot) {
         long durationNs = random.nextInt(20_000) * MS;
         world.note(() -> slot.id + " is drained");
-        world.disturbFor(durationNs);
         slot.setDrained(true);
         world.schedule(durationNs, () -> slot.setDrained(false));
     }

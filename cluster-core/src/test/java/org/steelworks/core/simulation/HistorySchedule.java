@@ -2,15 +2,26 @@ package org.steelworks.core.simulation;
 
 import static org.steelworks.core.simulation.SimWorld.MS;
 
+import java.util.List;
 import java.util.SplittableRandom;
-import org.steelworks.core.run.machine.AuditSettings;
+import java.util.function.BooleanSupplier;
+import org.steelworks.core.simulation.SimFaults.Fault;
 
 /**
- * A schedule in which the journal and the control nodes' disks go back in time, amid requests. A fault waits until another
- * copy has everything that it destroys, so no acknowledged request may be lost.
+ * A schedule in which the journal and the control nodes' disks go back in time, amid requests and kills. Every second schedule
+ * also has audits and a wrong device. A fault waits until another copy has everything that it destroys, so no acknowledged
+ * request and no verdict may be lost.
  */
 final class HistorySchedule {
     private static final int SPAN_MS = 12_000;
+
+    private static final List<Fault> KILLS = List.of(
+            Fault.KILL,
+            Fault.TWO_KILLED,
+            Fault.ALL_KILLED,
+            Fault.NODE_FOLDER_LOST,
+            Fault.RUN_CRASHES,
+            Fault.CONTROL_KILLED);
 
     final SimWorld world;
 
@@ -24,8 +35,13 @@ final class HistorySchedule {
         world.leafNs = (100 + random.nextInt(300)) * MS;
         world.chanceFactor = 0;
         world.faultsEndNs = SPAN_MS * MS;
-        for (int slots = 1 + random.nextInt(2); slots > 0; slots--) {
+        world.failOnIdleWorkers = true;
+        boolean hasWrongDevice = seed % 2 == 0;
+        for (int slots = (hasWrongDevice ? 3 : 1) + random.nextInt(2); slots > 0; slots--) {
             world.schedule(0, world.addSlot(slots)::boot);
+        }
+        if (hasWrongDevice) {
+            addWrongDevice();
         }
         for (int i = 0; i < 3; i++) {
             SimJob job = newJob();
@@ -36,7 +52,33 @@ final class HistorySchedule {
         atRandomTimes(2, this::backUp);
         atRandomTimes(
                 1, () -> world.when(this::canGoBack, () -> world.witnesses.sendOtherAway(random.nextInt(4000) * MS)));
-        atRandomTimes(2, () -> world.when(this::canGoBack, this::goBack));
+        atRandomTimes(2, this::goBackSoon);
+        atRandomTimes(1, this::kill);
+    }
+
+    /** The journal may also go back during the first dispute, and after the first finding. */
+    private void addWrongDevice() {
+        if (random.nextBoolean()) {
+            world.kinds.useGpus();
+        }
+        world.sharedDevice.turnWrongAt(random.nextInt(SPAN_MS / 2) * MS);
+        mayGoBackAfter(
+                () -> world.jobs.stream().anyMatch(job -> !job.audits.disputed().isEmpty()));
+        mayGoBackAfter(() -> world.sharedDevice.finding() != null);
+    }
+
+    private void mayGoBackAfter(BooleanSupplier condition) {
+        if (random.nextInt(3) > 0) {
+            world.when(condition, () -> world.schedule(random.nextInt(1500) * MS, this::goBackSoon));
+        }
+    }
+
+    private void kill() {
+        world.faults.inject(KILLS.get(random.nextInt(KILLS.size())));
+    }
+
+    private void goBackSoon() {
+        world.when(this::canGoBack, this::goBack);
     }
 
     private void atRandomTimes(int least, Runnable action) {
@@ -46,8 +88,17 @@ final class HistorySchedule {
     }
 
     private SimJob newJob() {
-        SimJob job = new SimJob(world, new SimValues(2, 1, 3 + random.nextInt(8), 4, 2 + random.nextInt(4), 0, false));
-        job.devices.settings = AuditSettings.OFF;
+        SimJob job = new SimJob(
+                world,
+                new SimValues(
+                        Math.max(2, world.slots.size()),
+                        1 + random.nextInt(2),
+                        3 + random.nextInt(8),
+                        4,
+                        2 + random.nextInt(4),
+                        0,
+                        false));
+        job.minWorkers = 1 + random.nextInt(job.maxWorkers);
         job.priority = random.nextInt(2);
         return job;
     }
@@ -71,7 +122,7 @@ final class HistorySchedule {
         return world.control.canBeSuperseded() && world.witnesses.areBothCurrent();
     }
 
-    /** The journal, a disk or both go back. The scheduler survives that, restarts, or moves to the other node. */
+    /** The journal, a disk or both go back. The scheduler survives that, restarts, or moves to the other node. A kill may follow. */
     private void goBack() {
         int what = random.nextInt(3);
         int scheduler = random.nextInt(3);
@@ -89,6 +140,9 @@ final class HistorySchedule {
         }
         if (scheduler == 2) {
             world.control.startOnTheOtherNode();
+        }
+        if (random.nextInt(3) == 0) {
+            world.schedule(random.nextInt(4000) * MS, this::kill);
         }
     }
 }

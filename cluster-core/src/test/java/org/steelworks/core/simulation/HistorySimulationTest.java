@@ -19,7 +19,14 @@ class HistorySimulationTest {
                 Situation.JOURNAL_WENT_BACK,
                 Situation.DISK_WENT_BACK,
                 Situation.JOB_RECOVERED,
-                Situation.REVOCATION_RESTORED);
+                Situation.REVOCATION_RESTORED,
+                Situation.KILL_DURING_A_RECOVERY,
+                Situation.AUDIT_AFTER_A_RECOVERY);
+        coverage.assertMoreThan(
+                SCHEDULES / 40,
+                Situation.JOURNAL_LOST_IN_A_DISPUTE,
+                Situation.VERDICT_AFTER_A_RECOVERY,
+                Situation.FINDING_RECOVERED);
         coverage.assertMoreThan(SCHEDULES / 100, Situation.RESULT_ELSEWHERE);
     }
 }

@@ -39,7 +39,7 @@ import org.steelworks.core.witness.WitnessLink;
  * journal is therefore all that it can still reach.
  */
 public final class SimControlNode {
-    static final int MAX_RUN_RESTARTS = 3;
+    public static final int MAX_RUN_RESTARTS = 3;
     static final Path JOBS_DIR = Path.of("/simulated/jobs");
 
     private record Subscription(ServiceKey<?> key, ActorRef<Receptionist.Listing> subscriber) {}
@@ -49,6 +49,9 @@ public final class SimControlNode {
     Policy policy = Policy.SHARE;
     /** The longest time that nodes need to rejoin a restarted control node. */
     int rejoinMs = 1;
+
+    /** Includes the faults of its database. */
+    public final Disturbance disturbance;
 
     final Clock clock;
     private final SimWorld world;
@@ -71,6 +74,7 @@ public final class SimControlNode {
 
     SimControlNode(SimWorld world) {
         this.world = world;
+        this.disturbance = new Disturbance(world);
         this.clock = ((InstantSource) () -> Instant.EPOCH.plusNanos(world.now())).withZone(ZoneOffset.UTC);
     }
 
@@ -214,7 +218,7 @@ public final class SimControlNode {
     /** Pauses the process, as SIGSTOP and SIGCONT would. */
     void pause(long durationNs) {
         pausedUntilNs = world.now() + durationNs;
-        world.disturbFor(durationNs);
+        disturbance.extend(durationNs);
     }
 
     boolean canBeSuperseded() {
@@ -243,6 +247,7 @@ public final class SimControlNode {
 
     private void takeOver(long frozenNs, long awakeNs) {
         world.note(() -> "another control node takes over");
+        world.observe(each -> each.onControlLost(world, false));
         world.observe(Invariant::onTakeover);
         world.count(Situation.TAKEOVER);
         superseded = new Superseded(actors, scheduler, world.now() + frozenNs);
@@ -250,7 +255,7 @@ public final class SimControlNode {
         endProcess();
         world.jobs.forEach(job -> job.ifLaunched(SimLauncher.Launch::detach));
         world.user.onConnectionLost();
-        world.disturbFor(frozenNs + awakeNs);
+        disturbance.extend(frozenNs + awakeNs);
         world.schedule(frozenNs, () -> world.note(() -> "the superseded control node wakes"));
         world.schedule(frozenNs + awakeNs, this::stopSuperseded);
         start();
@@ -276,7 +281,7 @@ public final class SimControlNode {
                 "shutdown",
                 answer -> world.schedule(0, () -> {
                     if (process == ending) {
-                        kill();
+                        end(true);
                         if (world.random.nextBoolean()) {
                             world.slots.forEach(SimSlot::kill);
                         }
@@ -285,11 +290,16 @@ public final class SimControlNode {
     }
 
     void kill() {
-        if (!up) {
-            return;
+        if (up) {
+            end(false);
         }
+    }
+
+    private void end(boolean orderly) {
+        world.observe(each -> each.onControlLost(world, orderly));
         stop();
         long downNs = 100 * MS + world.random.nextInt(3000) * MS;
+        disturbance.extend(downNs);
         world.schedule(downNs, this::start);
         Map<String, Long> awayNs = new HashMap<>();
         for (SimSlot slot : world.slots) {

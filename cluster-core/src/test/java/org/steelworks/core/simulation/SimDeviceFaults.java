@@ -1,7 +1,9 @@
 package org.steelworks.core.simulation;
 
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.AuditDigests;
@@ -49,6 +51,18 @@ public final class SimDeviceFaults {
 
     long journalledGeneration;
 
+    /**
+     * Whether the job's start had a dispute that no longer named the wrong device. A verdict keeps the dispute of a party that
+     * has passed an audit since, because that party may have had a fault of its own.
+     */
+    boolean inheritsDisputeOfOthers;
+
+    /** Whether a wrong gradient or update has been computed for the job, or is part of its start. Audits do not count. */
+    boolean reachedWeights;
+
+    /** The slots that have computed a wrong result for the job, in a step or in an audit. */
+    private final Set<Integer> erringSlots = new HashSet<>();
+
     private final SimWorld world;
     private final SimJob job;
     private boolean repaired;
@@ -63,11 +77,19 @@ public final class SimDeviceFaults {
         fault = kind;
         slot = kind == Fault.NOT_REPEATABLE ? -1 : world.random.nextInt(world.slots.size());
         fromStep = 1 + world.random.nextLong(job.reference.steps);
-        job.corrupted = true;
     }
 
     public boolean isFaulty(int device) {
         return device == slot || device == nanSlot || world.sharedDevice.wasIn(device);
+    }
+
+    /** Whether the slot has computed a wrong result for this job, or computes NaN. */
+    public boolean hasErred(int device) {
+        return erringSlots.contains(device) || device == nanSlot;
+    }
+
+    public boolean hasAnyErred() {
+        return !erringSlots.isEmpty() || nanSlot >= 0;
     }
 
     void repair(int device) {
@@ -78,8 +100,24 @@ public final class SimDeviceFaults {
         return device == nanSlot && !repaired;
     }
 
+    /** Like {@link #error}, for a result that goes into the weights. */
+    long errorInStep(Fault kind, int device, long step) {
+        long error = error(kind, device, step);
+        reachedWeights |= error != 0;
+        job.corrupted |= error != 0;
+        return error;
+    }
+
     /** Returns the bits that a device changes in a result of this kind. */
-    long error(Fault kind, int device, long step) {
+    private long error(Fault kind, int device, long step) {
+        long error = drawError(kind, device, step);
+        if (error != 0) {
+            erringSlots.add(device);
+        }
+        return error;
+    }
+
+    private long drawError(Fault kind, int device, long step) {
         if (fault == Fault.NOT_REPEATABLE && kind == Fault.GRADIENTS) {
             return world.random.nextLong() & 0x007f_007f_007f_007fL;
         }
@@ -115,8 +153,16 @@ public final class SimDeviceFaults {
             firstSharedStep = parent.firstSharedStep;
             firstErrorNs = parent.firstErrorNs;
             escapedOwnAudit = parent.escapedOwnAudit;
-            job.corrupted = true;
         }
+        List<AuditRecord.Span> disputed = parent.job.audits.disputed();
+        inheritsDisputeOfOthers = parent.inheritsDisputeOfOthers
+                || (parent.blamedAtStep > 0
+                        && !disputed.isEmpty()
+                        && disputed.stream()
+                                .noneMatch(span ->
+                                        isFaulty(WorkerId.parse(span.worker()).slot())));
+        reachedWeights = isSpoiled();
+        job.corrupted = reachedWeights;
     }
 
     void onRecord(AuditRecord next) {

@@ -121,7 +121,8 @@ final class SimFaults {
 
     private boolean isPossible(Fault fault) {
         boolean allSound = !world.sharedDevice.exists()
-                && world.jobs.stream().noneMatch(job -> job.corrupted || job.devices.nanSlot >= 0);
+                && world.jobs.stream()
+                        .noneMatch(job -> job.corrupted || job.devices.hasWrongDevice() || job.devices.nanSlot >= 0);
         int earlier = counts.getOrDefault(fault, 0);
         return switch (fault) {
             // A wrong gradient would go unnoticed in a step that is skipped anyway.

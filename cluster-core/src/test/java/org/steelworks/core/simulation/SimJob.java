@@ -27,6 +27,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.RunAssignment;
 import org.steelworks.core.run.RunStorage;
 import org.steelworks.core.run.machine.AuditRecord;
@@ -53,6 +54,9 @@ public final class SimJob {
     final Path dir;
     final SimJobEvents events;
     public final SimDeviceFaults devices;
+
+    /** Includes the faults of the slots that serve the job. */
+    final Disturbance disturbance;
 
     // The recipe
     /** The undisturbed run, including all data changes that have been assigned a step. */
@@ -103,10 +107,11 @@ public final class SimJob {
     public final Set<Long> chapterEnds = new HashSet<>();
 
     int feedPort = 1;
-    /** Whether the run's journal has lost a generation, so that its workers' state may be given up. */
+    /** Whether the run's journal has lost events since its newest generation, so that the workers' state may be given up. */
     public boolean runJournalWentBack;
 
-    public int crashes;
+    private boolean hasEverLostEvents;
+
     int generations;
     int rollbacks;
     /** The last stable step, whether or not it is on the disk. */
@@ -115,7 +120,7 @@ public final class SimJob {
     public long maxStepAtFileLoss;
     /** Whether the schedule spares a worker, so that losing the coordinator's queued records must cost no step. */
     boolean anyWorkerHasAllDecisions;
-    /** Whether some worker's state may be wrong. */
+    /** Whether a wrong result or a flipped bit has reached some worker's state. */
     public boolean corrupted;
     /**
      * Whether a worker gave up a copy with a flipped bit, and was stopped before it could compare that copy. The run cannot
@@ -131,7 +136,8 @@ public final class SimJob {
         this.reference = reference;
         this.maxWorkers = world.slots.size();
         this.dir = SimControlNode.JOBS_DIR.resolve("folder-" + world.jobs.size());
-        this.events = new SimJobEvents(world);
+        this.disturbance = new Disturbance(world);
+        this.events = new SimJobEvents(world, this);
         this.devices = new SimDeviceFaults(world, this, world.seed + world.jobs.size());
         this.ownerRepairs = (world.seed + world.jobs.size()) % 4 != 0;
         world.jobs.add(this);
@@ -325,10 +331,19 @@ public final class SimJob {
         }
     }
 
+    void onJournalWentBack() {
+        runJournalWentBack = true;
+        hasEverLostEvents = true;
+        world.countIf(
+                launch != null
+                        && (audits.rollback() != null || !audits.disputed().isEmpty()),
+                Situation.JOURNAL_LOST_IN_A_DISPUTE);
+    }
+
     void onGeneration(GenerationPlan next) {
         plan = next;
         if (rollbacks > 0 && next.base().source() != Base.Source.MEMBERS) {
-            corrupted = devices.hasWrongDevice();
+            corrupted = devices.reachedWeights;
         }
     }
 
@@ -337,12 +352,24 @@ public final class SimJob {
             generations++;
         }
         world.observe(each -> each.onNotice(this, notice));
+        world.countIf(hasEverLostEvents && notice.type() == RunNotice.Type.AUDITED, Situation.AUDIT_AFTER_A_RECOVERY);
+        world.countIf(
+                hasEverLostEvents
+                        && notice.cause().is(ReasonCode.AUDIT_FAULTY)
+                        && notice.type() == RunNotice.Type.FAULTY,
+                Situation.VERDICT_AFTER_A_RECOVERY);
         events.onNotice(notice);
         world.links.onEvent(notice);
         world.sharedDevice.onNotice(this, notice);
         world.kinds.onEvent(this, notice);
         world.note(() -> id + " " + notice.type() + " generation " + notice.generation() + " step " + notice.step()
                 + " " + notice.worker() + ": " + notice.reason());
+    }
+
+    /** Returns until when faults have affected the job's run. A hung device does so until its worker leaves the run. */
+    public long disturbedUntilNs() {
+        boolean hangs = workers.values().stream().anyMatch(worker -> worker.isAlive() && worker.hasHungDevice());
+        return Math.max(disturbance.untilNs(), hangs ? world.now() : 0);
     }
 
     /** Counts the live workers in the newest generation of an open run. */

@@ -25,10 +25,12 @@ final class SimJobEvents {
     long firstExpelledNs = -1;
 
     private final SimWorld world;
+    private final SimJob job;
     private final List<RunNotice> notices = new ArrayList<>();
     private boolean completed;
 
-    SimJobEvents(SimWorld world) {
+    SimJobEvents(SimWorld world, SimJob job) {
+        this.job = job;
         this.world = world;
     }
 
@@ -54,8 +56,13 @@ final class SimJobEvents {
                 expelledSlots.add(WorkerId.parse(notice.worker()).slot());
                 firstExpelledNs = firstExpelledNs < 0 ? world.now() : firstExpelledNs;
                 if (notice.cause().is(ReasonCode.REFUSED) && world.hardwareVersion > 0) {
-                    // The wait begins again if the refused workers go away and return.
-                    world.disturbFor(CHAPTER_WAIT_NS);
+                    // The wait begins again if the refused workers go away and return. They stay granted to the job
+                    // meanwhile.
+                    job.disturbance.extend(CHAPTER_WAIT_NS);
+                    world.slots
+                            .get(WorkerId.parse(notice.worker()).slot())
+                            .disturbance
+                            .extend(CHAPTER_WAIT_NS);
                 }
             }
             case ENDED -> {

@@ -16,6 +16,7 @@ import org.apache.pekko.persistence.PersistentRepr;
 import org.h2.store.fs.FileBaseDefault;
 import org.steelworks.core.database.JournalReserve;
 import org.steelworks.core.database.JournalRows;
+import org.steelworks.core.device.DeviceEvent;
 import org.steelworks.core.job.JobEvent;
 import org.steelworks.core.run.RunEvent;
 import org.steelworks.core.witness.JournalMark;
@@ -48,7 +49,7 @@ final class SimJournal {
 
     void goDown(long durationNs) {
         downUntilNs = Math.max(downUntilNs, world.now() + durationNs);
-        world.disturbFor(durationNs);
+        world.control.disturbance.extend(durationNs);
     }
 
     /** Returns the stored events of a type, oldest first. */
@@ -141,6 +142,7 @@ final class SimJournal {
                 SimJob job = world.job(stored.persistenceId().substring(RUN_PREFIX.length()));
                 world.observe(each -> each.onRunEvent(job, event));
                 world.sharedDevice.onRunEvent(job, event);
+                job.runJournalWentBack &= !(event instanceof RunEvent.GenerationFormed);
             } else {
                 jobEvents.add((JobEvent) stored.payload());
             }
@@ -153,6 +155,12 @@ final class SimJournal {
                     jobEvents.get(0) instanceof JobEvent.Recovered recovered
                             && !recovered.jobs().isEmpty(),
                     Situation.JOB_RECOVERED);
+            world.countIf(
+                    jobEvents.get(0) instanceof JobEvent.Recovered
+                            && jobEvents.stream()
+                                    .anyMatch(event -> event instanceof JobEvent.DevicesChanged changed
+                                            && changed.change() instanceof DeviceEvent.Found),
+                    Situation.FINDING_RECOVERED);
         }
     }
 
@@ -169,11 +177,19 @@ final class SimJournal {
 
     /** Loses the latest commits, or all of them, as a promoted standby or a restored dump does. */
     void goBack() {
-        int kept = world.random.nextInt(4) == 0 ? 0 : world.random.nextInt(commits.size() + 1);
+        goBackTo(world.random.nextInt(4) == 0 ? 0 : world.random.nextInt(commits.size() + 1));
+    }
+
+    int countCommits() {
+        return commits.size();
+    }
+
+    void goBackTo(int kept) {
         commits.subList(kept, commits.size()).stream()
                 .map(events -> events.get(0).persistenceId())
                 .filter(id -> id.startsWith(RUN_PREFIX))
-                .forEach(id -> world.job(id.substring(RUN_PREFIX.length())).runJournalWentBack = true);
+                .distinct()
+                .forEach(id -> world.job(id.substring(RUN_PREFIX.length())).onJournalWentBack());
         writing.forEach(write -> write.done.completeExceptionally(new IOException("the database was replaced")));
         file.implTruncate(kept);
         dropAfter(kept);

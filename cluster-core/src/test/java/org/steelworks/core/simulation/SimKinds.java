@@ -76,7 +76,6 @@ public final class SimKinds {
             long awayNs = random.nextInt(150_000) * SimWorld.MS;
             world.schedule(random.nextInt(spanMs) * SimWorld.MS, () -> {
                 world.note(() -> "the slots with " + key + " " + model + " are drained");
-                world.disturbFor(awayNs);
                 away.forEach(slot -> slot.setDrained(true));
                 world.schedule(awayNs, () -> away.forEach(slot -> slot.setDrained(false)));
             });

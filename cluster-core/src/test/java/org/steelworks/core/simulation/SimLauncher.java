@@ -205,8 +205,8 @@ final class SimLauncher implements RunLauncher {
 
         /** Ends the run's actors without a result, while the node lives on. */
         void crash() {
-            job.crashes++;
-            world.disturbFor(0);
+            world.observe(each -> each.onCrash(job));
+            job.disturbance.extend(0);
             getContext().getSelf().tell(Behaviors.stopped());
         }
 

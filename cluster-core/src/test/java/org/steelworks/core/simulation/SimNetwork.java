@@ -29,7 +29,10 @@ final class SimNetwork {
 
     /** Sends a frame between workers. It may be dropped, duplicated, delayed or reordered. */
     void sendFrame(SimWorker from, SimWorker to, Runnable delivery) {
-        if (isCut(from.id.slot(), to.id.slot()) || world.chance(lossRate)) {
+        if (isCut(from.id.slot(), to.id.slot())) {
+            from.job.disturbance.extend(0);
+            return;
+        } else if (world.chance(lossRate)) {
             return;
         }
         world.schedule(frameDelay(), () -> to.runWhenUnpaused(delivery));
@@ -65,7 +68,7 @@ final class SimNetwork {
     /** Sends a message between the control node and a slot. Delivery is at most once, and in order on each link. */
     void message(int from, int to, Runnable delivery) {
         if (isCut(from, to) || world.chance(lossRate)) {
-            world.disturbFor(0);
+            disturbSlotOf(from, to, 0);
             return;
         }
         long earliestNs = world.now() + 200_000 + world.random.nextInt(5_000_000);
@@ -85,9 +88,16 @@ final class SimNetwork {
                 cutUntilNs.merge(new Link(sender, receiver), untilNs, Math::max);
                 troubledUntilNs.merge(sender, untilNs, Math::max);
                 troubledUntilNs.merge(receiver, untilNs, Math::max);
+                if (sender == CONTROL || receiver == CONTROL) {
+                    disturbSlotOf(sender, receiver, durationNs);
+                }
             }
         }
-        world.disturbFor(durationNs);
+    }
+
+    /** One end of the link must be the control node. */
+    private void disturbSlotOf(int from, int to, long durationNs) {
+        world.slots.get(from == CONTROL ? to : from).disturbFor(durationNs);
     }
 
     void separate(List<Integer> some, List<Integer> others, long durationNs) {

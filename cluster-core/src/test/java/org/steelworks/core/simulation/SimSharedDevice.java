@@ -97,6 +97,21 @@ public final class SimSharedDevice {
         return wrong && world.slots.get(slot).card().equals(card);
     }
 
+    /** Whether the slot has the device now, and the device has been wrong. */
+    public boolean justifiesExclusionOf(SimSlot slot) {
+        return wasWrong && slot.card().equals(card);
+    }
+
+    /** Whether the worker's process has the device, and the device has been wrong. */
+    public boolean justifiesBlameOf(SimWorker worker) {
+        return wasWrong && worker.slot.cardOf(worker.member).equals(card);
+    }
+
+    /** Whether the device has taken part in the job, and has computed a wrong result for any job. */
+    public boolean justifiesDoubtIn(SimJob job) {
+        return job.devices.wasTouched() && world.jobs.stream().anyMatch(any -> any.devices.hasAnyErred());
+    }
+
     /** Whether the device was repaired, or has left the cluster. */
     public boolean isHarmless() {
         return repaired || (exists() && slot().isEmpty());
@@ -138,7 +153,6 @@ public final class SimSharedDevice {
     private static void onMember(SimJob job, GenerationPlan plan) {
         job.devices.firstSharedStep =
                 Math.min(job.devices.firstSharedStep, plan.base().step() + 1);
-        job.corrupted = true;
     }
 
     void onNotice(SimJob job, RunNotice notice) {
@@ -240,6 +254,7 @@ public final class SimSharedDevice {
         return finding != null
                 && job.files != null
                 && isMarkedUntouched(job, view)
+                && !job.devices.inheritsDisputeOfOthers
                 && recoveredNsByAuditMs.floorKey(finding.foundMs()) == null
                 && !hasMoved();
     }

@@ -7,6 +7,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.device.DeviceRecord;
@@ -28,6 +29,8 @@ public final class SimSlot {
     Consumer<WorkerProtocol.FromWorker> tap = message -> {};
     /** Whether the network drops the next answer to a claim. */
     boolean losesAnswerToClaim;
+
+    public final Disturbance disturbance;
 
     private final SimWorld world;
     private final Deque<Runnable> queuedInputs = new ArrayDeque<>();
@@ -63,6 +66,7 @@ public final class SimSlot {
     SimSlot(SimWorld world, WorkerId id) {
         this.world = world;
         this.id = id;
+        this.disturbance = new Disturbance(world);
         this.card = new SimCard(id.toString(), false);
         renewActor();
     }
@@ -133,6 +137,18 @@ public final class SimSlot {
         return member != null && world.now() - responsiveSinceNs > ns && world.network.isReachableFor(id.slot(), ns);
     }
 
+    /** The job that has claimed the slot. */
+    public Optional<SimJob> job() {
+        return Optional.ofNullable(claim.setup())
+                .map(setup -> world.job(setup.run().toString()));
+    }
+
+    /** Notes a fault of the slot, which also affects the run that it serves. */
+    void disturbFor(long durationNs) {
+        disturbance.extend(durationNs);
+        job().ifPresent(job -> job.disturbance.extend(durationNs));
+    }
+
     // ---- the node
 
     /** Starts the slot's node. */
@@ -155,7 +171,7 @@ public final class SimSlot {
         inCluster = false;
         renewActor();
         world.control.onListingChanged();
-        world.disturbFor(durationNs);
+        disturbFor(durationNs);
         int membership = memberships;
         world.schedule(durationNs, () -> {
             if (memberships == membership) {
@@ -297,10 +313,11 @@ public final class SimSlot {
                     id.slot(), SimNetwork.CONTROL, () -> inspect.replyTo().tell(answer));
         } else if (message instanceof SlotProtocol.Exclude recorded && Objects.equals(exclusion, recorded.expected())) {
             exclusion = recorded.next();
-            world.disturbFor(0);
             if (isExcluded()) {
                 world.observe(each -> each.onExcluded(world, this));
                 world.user.onExcluded(this);
+            } else {
+                world.observe(each -> each.onReadmitted(world, this));
             }
             applyServiceState();
         }
@@ -391,11 +408,12 @@ public final class SimSlot {
     /** Kills the running process, and starts the next one after this time. */
     void killFor(long downNs) {
         world.trace(() -> member + " ends");
+        world.countIf(worker != null && worker.job.runJournalWentBack, Situation.KILL_DURING_A_RECOVERY);
         long dead = incarnation;
         member = null;
         queuedInputs.clear();
         closeRun();
-        world.disturbFor(0);
+        disturbFor(0);
         world.schedule(
                 5 * MS + world.random.nextInt(50) * MS, () -> claim.reportExit(dead, Reason.plain("killed"), false));
         world.schedule(downNs, this::startProcess);
@@ -405,7 +423,7 @@ public final class SimSlot {
     void pause(long durationNs) {
         pausedUntilNs = world.now() + durationNs;
         responsiveSinceNs = pausedUntilNs;
-        world.disturbFor(durationNs);
+        disturbFor(durationNs);
         world.schedule(durationNs + 1, () -> {
             while (!isPaused() && !queuedInputs.isEmpty()) {
                 queuedInputs.poll().run();

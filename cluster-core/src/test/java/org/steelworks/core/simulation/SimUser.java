@@ -306,7 +306,6 @@ public final class SimUser {
     void readmit(SimSlot slot) {
         world.note(() -> slot.id + " is repaired");
         world.jobs.forEach(job -> job.devices.repair(slot.id.slot()));
-        world.disturbFor(0);
         Runnable request = new Runnable() {
             @Override
             public void run() {

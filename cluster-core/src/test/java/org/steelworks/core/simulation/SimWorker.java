@@ -230,7 +230,6 @@ public final class SimWorker implements StepPort {
      */
     void hangDevice(boolean spins) {
         device.hang(spins);
-        world.disturbFor(600_000 * MS);
     }
 
     /**
@@ -438,7 +437,7 @@ public final class SimWorker implements StepPort {
                 held.stream().anyMatch(b -> state.weight(b) != weights[b]), Situation.STEP_BEFORE_A_REPLICA_UPDATE);
         long[] initialWeights = weights.clone();
         double[] losses = new double[leaves.size()];
-        long[] corruptionMask = {job.devices.error(SimDeviceFaults.Fault.GRADIENTS, id.slot(), step)};
+        long[] corruptionMask = {job.devices.errorInStep(SimDeviceFaults.Fault.GRADIENTS, id.slot(), step)};
         if (containsLongLeaf(step, leaves)) {
             submitCancellable(Activity.COMPUTING, computeId, SimWorld.LONG_LEAF_FACTOR * 110 * MS, () -> {});
         }
@@ -690,7 +689,8 @@ public final class SimWorker implements StepPort {
                     state.setWeight(
                             b,
                             state.weight(b)
-                                    ^ job.devices.error(SimDeviceFaults.Fault.UPDATES, id.slot(), decision.step()));
+                                    ^ job.devices.errorInStep(
+                                            SimDeviceFaults.Fault.UPDATES, id.slot(), decision.step()));
                     intact &= remote == null || remote.intact(b);
                 }
                 if (intact) {

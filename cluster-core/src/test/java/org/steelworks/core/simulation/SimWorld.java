@@ -104,7 +104,6 @@ public final class SimWorld {
     private final Deque<Note> history = new ArrayDeque<>();
     private final long[] situations = new long[Situation.values().length];
     private AssertionError failure;
-    private long disturbedUntilNs;
     private long nowNs;
     private long nextTimeCheckNs;
     private long events;
@@ -228,15 +227,6 @@ public final class SimWorld {
 
     boolean isMirrorHanging() {
         return nowNs < mirrorHangsUntilNs;
-    }
-
-    /** Notes a fault that may keep workers idle. */
-    void disturbFor(long durationNs) {
-        disturbedUntilNs = Math.max(disturbedUntilNs, nowNs + durationNs);
-    }
-
-    public long disturbedUntilNs() {
-        return disturbedUntilNs;
     }
 
     /** Whether workers read gradients in one another's memory instead of sending them. */

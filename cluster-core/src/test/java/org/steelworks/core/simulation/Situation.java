@@ -5,6 +5,16 @@ enum Situation {
     JOURNAL_WENT_BACK,
     DISK_WENT_BACK,
     JOB_RECOVERED,
+    /** The journal had lost a finding, and took it back from a witness or from the scheduler's memory. */
+    FINDING_RECOVERED,
+    /** A worker was killed between the loss of its run's events and the run's next generation. */
+    KILL_DURING_A_RECOVERY,
+    /** A run lost its events in the middle of a dispute or a rollback. */
+    JOURNAL_LOST_IN_A_DISPUTE,
+    /** A run passed an audit after it had lost its events. */
+    AUDIT_AFTER_A_RECOVERY,
+    /** A run blamed a device after it had lost its events. */
+    VERDICT_AFTER_A_RECOVERY,
     REVOCATION_RESTORED,
     /** A node begins to lead while the two disks have different checkpoints. */
     RESULT_ELSEWHERE,

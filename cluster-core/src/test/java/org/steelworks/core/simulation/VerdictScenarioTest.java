@@ -173,6 +173,40 @@ class VerdictScenarioTest {
         return job;
     }
 
+    /** The other party has passed an audit since the dispute, so the verdict does not explain its earlier steps. */
+    @Test
+    void shouldKeepADisputeInAForkThatTheVerdictDoesNotReach() {
+        Scenario.run(3, scenario -> {
+            scenario.world.sharedDevice.turnWrong(scenario.slot(1));
+            scenario.world.sharedDevice.isAttended = false;
+            scenario.serveOnly(0);
+            SimJob parent = scenario.submit(1, 30, job -> {
+                job.maxWorkers = 3;
+                job.reference = new SimValues(3, 2, 30, 10, 1, 0, false);
+                job.devices.settings = new AuditSettings(2, true, true);
+            });
+            scenario.await("a checkpoint", () -> parent.newestCheckpoint() > 0);
+            scenario.serveOnly(0, 1);
+            scenario.await("the dispute", () -> !parent.audits.disputed().isEmpty());
+            scenario.serveOnly(0);
+            scenario.await("the departure", () -> !scenario.slot(1).isListed());
+            scenario.serveOnly(0, 2);
+            scenario.await("a clean audit", () -> parent.audits.lastCleanStep() > 0);
+            scenario.serveOnly(0, 1, 2);
+            scenario.await(
+                    "the rollback",
+                    () -> parent.rollbacks > 0 && parent.audits.rollback() == null && !parent.devices.isSpoiled());
+
+            SimJob fork = parent.fork();
+            scenario.world.user.submit(fork);
+            scenario.finish();
+
+            assertThat(fork.devices.wasTouched()).isFalse();
+            assertThat(scenario.view(fork).isDoubtful()).isTrue();
+            assertThat(scenario.view(fork).trust().inherited()).isTrue();
+        });
+    }
+
     /** Runs a job with enough workers for a vote, and then lets all jobs end. */
     private static void findTheDevice(Scenario scenario) {
         scenario.serveOnly(0, 1, 2);

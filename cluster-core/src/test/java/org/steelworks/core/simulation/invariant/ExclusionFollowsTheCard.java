@@ -13,6 +13,14 @@ final class ExclusionFollowsTheCard implements Invariant {
 
     private final Delays<SimSlot> outdated = new Delays<>();
 
+    /** Only an operator lifts an exclusion. A journal that has gone back does not. */
+    @Override
+    public void onReadmitted(SimWorld world, SimSlot slot) {
+        require(
+                !world.sharedDevice.justifiesExclusionOf(slot) || world.sharedDevice.isHarmless(),
+                () -> slot.id + " is readmitted with its wrong device");
+    }
+
     @Override
     public void onTime(SimWorld world) {
         if (!world.sharedDevice.exists()) {
@@ -21,7 +29,12 @@ final class ExclusionFollowsTheCard implements Invariant {
         Optional<SimSlot> excluded = world.sharedDevice.slot().filter(slot -> world.sharedDevice.isExcludedFor(0));
         for (SimSlot slot : world.slots) {
             require(
-                    outdated.measure(world, slot, slot.isExcluded() != excluded.equals(Optional.of(slot))) < LIMIT_NS,
+                    outdated.measure(
+                                    world,
+                                    slot,
+                                    slot.isExcluded() != excluded.equals(Optional.of(slot)),
+                                    slot.disturbance.untilNs())
+                            < LIMIT_NS,
                     () -> slot.id
                             + (slot.isExcluded()
                                     ? " stays excluded, but its device is not"

@@ -66,7 +66,7 @@ public interface Invariant {
         }
     }
 
-    /** Like {@link #require}, but tolerates a wrong value while a device may have corrupted the job's state. */
+    /** Like {@link #require}, but tolerates a wrong value once a real error has reached the job's state. */
     default void requireUnlessCorrupted(SimJob job, boolean condition, Supplier<String> violation) {
         if (!condition && !job.corrupted) {
             require(false, () -> job.id + ": " + violation.get());
@@ -80,6 +80,9 @@ public interface Invariant {
 
     /** Another control node starts a scheduler, while the previous one is still alive. */
     default void onTakeover() {}
+
+    /** The control node's process ends, or is superseded. */
+    default void onControlLost(SimWorld world, boolean orderly) {}
 
     /** A scheduler's write is stored, which begins with this event. Its control node may have been superseded. */
     default void onJobWrite(JobEvent first, boolean bySuperseded) {}
@@ -116,6 +119,9 @@ public interface Invariant {
 
     /** The control node begins an orderly shutdown. */
     default void onShutdown(SimJob job) {}
+
+    /** The run's actors end without a result, for a fault of the schedule. The control node lives on. */
+    default void onCrash(SimJob job) {}
 
     default void onNotice(SimJob job, RunNotice notice) {}
 
@@ -158,6 +164,9 @@ public interface Invariant {
 
     /** The slot's node stores an exclusion. */
     default void onExcluded(SimWorld world, SimSlot slot) {}
+
+    /** The slot's node drops an exclusion, because the scheduler has told it to. */
+    default void onReadmitted(SimWorld world, SimSlot slot) {}
 
     /** The worker starts a load, a validation batch or a snapshot. */
     default void onWork(SimWorker worker, Supplier<String> work) {}

@@ -52,7 +52,7 @@ final class JobStaysWithinItsMaximum implements Invariant {
     @Override
     public void onTime(SimWorld world) {
         for (SimJob job : world.jobs) {
-            long ns = oversized.measure(world, job, !world.diskFull && isOversized(job));
+            long ns = oversized.measure(world, job, !world.diskFull && isOversized(job), job.disturbedUntilNs());
             if (ns <= 0) {
                 oversizedSinceStep.put(job, job.lastAcceptedStep);
             }

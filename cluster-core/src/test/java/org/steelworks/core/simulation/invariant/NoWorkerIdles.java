@@ -5,6 +5,7 @@ import static org.steelworks.core.simulation.SimWorld.MS;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.simulation.SimJob;
+import org.steelworks.core.simulation.SimSlot;
 import org.steelworks.core.simulation.SimWorld;
 
 /**
@@ -24,7 +25,12 @@ final class NoWorkerIdles implements Invariant {
         }
         for (SimJob job : world.jobs) {
             require(
-                    deprived.measure(world, job, !world.diskFull && wantsWorkers(job) && couldUseIdle(job)) < LIMIT_NS,
+                    deprived.measure(
+                                    world,
+                                    job,
+                                    !world.diskFull && wantsWorkers(job) && couldUseIdle(job),
+                                    disturbedUntilNs(job))
+                            < LIMIT_NS,
                     () -> "workers idle although " + job.id + " could use them");
         }
     }
@@ -42,7 +48,21 @@ final class NoWorkerIdles implements Invariant {
         if (members >= Math.min(job.reference.leaves, job.world.user.maxWorkers(job))) {
             return false;
         }
-        long idle = job.world.kinds.mostUsable(job, slot -> slot.isInService() && !slot.isMember());
+        long idle = job.world.kinds.mostUsable(job, NoWorkerIdles::isIdle);
         return idle > 0 && members + idle >= job.minWorkers;
+    }
+
+    private static boolean isIdle(SimSlot slot) {
+        return slot.isInService() && !slot.isMember();
+    }
+
+    /** Only faults of the job's run, of an idle slot or of a run that has claimed such a slot count. */
+    private static long disturbedUntilNs(SimJob job) {
+        return job.world.slots.stream()
+                .filter(NoWorkerIdles::isIdle)
+                .mapToLong(slot -> Math.max(
+                        slot.disturbance.untilNs(),
+                        slot.job().map(SimJob::disturbedUntilNs).orElse(0L)))
+                .reduce(job.disturbedUntilNs(), Math::max);
     }
 }

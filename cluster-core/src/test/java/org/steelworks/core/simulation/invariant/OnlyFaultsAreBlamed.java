@@ -1,27 +1,38 @@
 package org.steelworks.core.simulation.invariant;
 
 import java.util.List;
+import java.util.stream.Stream;
 import org.steelworks.core.device.DeviceEvent;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.job.JobEvent;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.simulation.SimJob;
 import org.steelworks.core.simulation.SimSlot;
 import org.steelworks.core.simulation.SimWorld;
 
-/** No healthy device is named as faulty or excluded, and no fast link is named as slow. */
+/**
+ * A worker is blamed or excluded only while it has the wrong device, and only after that has turned wrong. No fast link is
+ * named as slow.
+ */
 final class OnlyFaultsAreBlamed implements Invariant {
     @Override
     public void onNotice(SimJob job, RunNotice notice) {
         if (notice.type() == RunNotice.Type.FAULTY) {
+            WorkerId blamed = WorkerId.parse(notice.worker());
             require(
-                    job.devices.isFaulty(WorkerId.parse(notice.worker()).slot()),
+                    job.world.sharedDevice.exists()
+                            ? job.world.sharedDevice.justifiesBlameOf(job.workers.get(blamed))
+                            : job.devices.hasErred(blamed.slot()),
                     () -> "the healthy " + notice.worker() + " is blamed");
         } else if (notice.type() == RunNotice.Type.LINK_SLOW) {
+            // Two machines cannot tell whose link is slow, so the reason names both.
+            Stream<String> named = notice.cause().is(ReasonCode.SLOW_PATH)
+                    ? notice.cause().arguments().stream().limit(2).map(Reason::english)
+                    : Stream.of(notice.worker());
             require(
-                    job.world.links.wasLimited(notice.worker())
-                            || notice.cause().is(ReasonCode.SLOW_PATH),
+                    named.anyMatch(job.world.links::wasLimited),
                     () -> "the fast link of " + notice.worker() + " is blamed");
         }
     }
@@ -42,7 +53,9 @@ final class OnlyFaultsAreBlamed implements Invariant {
     @Override
     public void onExcluded(SimWorld world, SimSlot slot) {
         require(
-                world.jobs.stream().anyMatch(job -> job.devices.isFaulty(slot.id.slot())),
+                world.sharedDevice.exists()
+                        ? world.sharedDevice.justifiesExclusionOf(slot)
+                        : world.jobs.stream().anyMatch(job -> job.devices.hasErred(slot.id.slot())),
                 () -> "the healthy " + slot.id + " is excluded");
     }
 }

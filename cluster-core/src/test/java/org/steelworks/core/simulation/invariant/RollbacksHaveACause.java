@@ -10,7 +10,7 @@ final class RollbacksHaveACause implements Invariant {
             return;
         }
         require(
-                job.corrupted || job.devices.nanSlot >= 0,
+                job.corrupted || job.devices.hasAnyErred() || job.world.sharedDevice.justifiesDoubtIn(job),
                 () -> job.id + " doubts its state although nothing is wrong with it");
         require(
                 job.devices.hasWrongDevice()

@@ -17,10 +17,7 @@ final class WritesDoNotOverlap implements Invariant {
 
     @Override
     public void onWeightsReceived(SimWorker worker, long generation, Item item, long weight, boolean otherTransfer) {
-        requireUnlessCorrupted(
-                worker.job,
-                !otherTransfer,
-                () -> worker.id + " receives weights of two steps into bucket " + item.bucket());
+        require(!otherTransfer, () -> worker.id + " receives weights of two steps into bucket " + item.bucket());
     }
 
     @Override

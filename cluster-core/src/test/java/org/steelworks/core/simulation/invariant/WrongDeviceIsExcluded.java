@@ -22,6 +22,20 @@ final class WrongDeviceIsExcluded implements Invariant {
         verdictsNs.putIfAbsent(job, job.world.now());
     }
 
+    /** The verdict may end with its run, before the scheduler has it. */
+    @Override
+    public void onCrash(SimJob job) {
+        verdictsNs.remove(job);
+    }
+
+    /** Only faults of the control node and of the device's own slot count. */
+    private static long disturbedUntilNs(SimJob job) {
+        return job.world.slots.stream()
+                .filter(slot -> job.devices.isFaulty(slot.id.slot()))
+                .mapToLong(slot -> slot.disturbance.untilNs())
+                .reduce(job.world.control.disturbance.untilNs(), Math::max);
+    }
+
     @Override
     public void onTime(SimWorld world) {
         verdictsNs.forEach((job, verdictNs) -> require(
@@ -30,7 +44,7 @@ final class WrongDeviceIsExcluded implements Invariant {
                                 .anyMatch(slot -> job.devices.isFaulty(slot.id.slot()) && slot.isExcluded())
                         || !world.sharedDevice.excludesFaulty
                         || world.sharedDevice.isHarmless()
-                        || world.disturbedUntilNs() > verdictNs - EXCLUSION_NS,
+                        || disturbedUntilNs(job) > verdictNs - EXCLUSION_NS,
                 () -> "the device that " + job.id + " blames is not excluded"));
         verdictsNs.values().removeIf(verdictNs -> world.now() - verdictNs >= EXCLUSION_NS);
     }
