@@ -33,25 +33,24 @@ class HistoryScenarioTest {
     /** The step was never recorded, and the journal has lost its generation. Only the folder knows who computed it. */
     @Test
     void shouldMarkStateThatReturnsFromAForgottenGeneration() {
-        Scenario.run(3, world -> world.witnesses.enabled = true, scenario -> {
+        Scenario.run(4, world -> world.witnesses.enabled = true, scenario -> {
             SimWorld world = scenario.world;
             world.sharedDevice.turnWrong(scenario.slot(0));
             scenario.serveOnly(0, 1);
-            SimJob job = scenario.submit(1, 10, recipe -> recipe.maxWorkers = 2);
-            scenario.awaitMembers(job, 0, 1);
-            scenario.await(
-                    "the record of both workers",
-                    () -> !job.audits.devices().lacks(job.plan.generation().number()));
+            SimJob job = scenario.submit(2, 10);
+            scenario.await("the record of the workers", () -> !job.audits.devices().lacks(1));
             world.diskFull = true;
             scenario.awaitSteps(job, 3);
-            scenario.slot(1).pause(8000 * MS);
 
             restore(scenario, 0);
             scenario.slot(0).kill();
-            scenario.serveOnly(1, 2);
+            scenario.slot(1).leaveClusterFor(10_000 * MS);
+            scenario.serveOnly(1, 2, 3);
             world.diskFull = false;
-            scenario.awaitMembers(job, 2);
-            scenario.slot(2).killFor(10_000 * MS);
+            scenario.awaitMembers(job, 2, 3);
+            scenario.slot(2).kill();
+            scenario.slot(3).kill();
+            scenario.serveOnly(1);
             scenario.awaitState(job, JobState.SUCCEEDED);
             assertThat(job.devices.isSpoiled()).isTrue();
             scenario.serveOnly(0, 1, 2);

@@ -1,5 +1,8 @@
 package org.steelworks.core.simulation.invariant;
 
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.LongStream;
 import static org.steelworks.core.simulation.SimWorld.MS;
 
 import org.steelworks.core.job.JobView;
@@ -24,13 +27,9 @@ final class NoWorkerIdles implements Invariant {
             return;
         }
         for (SimJob job : world.jobs) {
+            boolean holds = !world.diskFull && wantsWorkers(job) && couldUseIdle(job);
             require(
-                    deprived.measure(
-                                    world,
-                                    job,
-                                    !world.diskFull && wantsWorkers(job) && couldUseIdle(job),
-                                    disturbedUntilNs(job))
-                            < LIMIT_NS,
+                    deprived.measure(world, job, holds, holds ? disturbedUntilNs(job) : 0) < LIMIT_NS,
                     () -> "workers idle although " + job.id + " could use them");
         }
     }
@@ -53,16 +52,28 @@ final class NoWorkerIdles implements Invariant {
     }
 
     private static boolean isIdle(SimSlot slot) {
-        return slot.isInService() && !slot.isMember();
+        return slot.isInService()
+                && !slot.isMember()
+                && slot.job().filter(job -> hasCause(job, ReasonCode.AWAITS_HOLDERS)).isEmpty();
     }
 
-    /** Only faults of the job's run, of an idle slot or of a run that has claimed such a slot count. */
+    private static boolean hasCause(SimJob job, ReasonCode cause) {
+        JobView view = job.world.user.view(job);
+        return view != null && view.cause().is(cause);
+    }
+
+    /** Only faults of an idle slot count, and those of the job's run or of a run that holds up an idle slot. */
     private static long disturbedUntilNs(SimJob job) {
-        return job.world.slots.stream()
-                .filter(NoWorkerIdles::isIdle)
-                .mapToLong(slot -> Math.max(
-                        slot.disturbance.untilNs(),
-                        slot.job().map(SimJob::disturbedUntilNs).orElse(0L)))
-                .reduce(job.disturbedUntilNs(), Math::max);
+        List<SimSlot> idle = job.world.slots.stream().filter(NoWorkerIdles::isIdle).toList();
+        LongStream runs = job.world.jobs.stream()
+                .filter(run -> run.equals(job) || mustMakeRoom(run) || idle.stream().anyMatch(slot -> slot.job().equals(Optional.of(run))))
+                .mapToLong(SimJob::disturbedUntilNs);
+        return LongStream.concat(runs, idle.stream().mapToLong(slot -> slot.disturbance.untilNs())).reduce(0, Math::max);
+    }
+
+    /** Free workers are reserved for a job that waits until this run has given up the rest. */
+    private static boolean mustMakeRoom(SimJob run) {
+        return run.id != null && run.world.jobs.stream()
+                .anyMatch(waiting -> hasCause(waiting, ReasonCode.ROOM_IS_MADE) && run.world.user.view(waiting).reason().contains(run.id.value()));
     }
 }
