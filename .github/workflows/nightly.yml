@@ -42,7 +42,8 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       - uses: mamba-org/setup-micromamba@v2
         with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none}
-      - run: ./steel test --long --slice ${{ matrix.slice }}
+      # Each run has 100,000 seeds of its own, even if the commit is the same. The last line of the log repeats the run.
+      - run: ./steel test --long --slice ${{ matrix.slice }} -Dsteel.seed=${{ github.run_number }}00000
       - if: failure()
         uses: actions/upload-artifact@v7
         with:

@@ -82,10 +82,10 @@ class LongTestsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void shouldRunTheSliceInCiHoweverLateItIsAndEndWithItsExitCode(int exitCode, @TempDir Path folder)
+    void shouldRunTheSliceInCiWithAFixedSeedAndEndWithItsExitCode(int exitCode, @TempDir Path folder)
             throws Exception {
         assertThat(runCi(folder, 0, exitCode))
-                .containsExactly("test --all", "test --long --slice 1", "exit code " + exitCode);
+                .containsExactly("test --all", "test --long --slice 1 -Dsteel.seed=0", "exit code " + exitCode);
     }
 
     @Test
@@ -105,6 +105,32 @@ class LongTestsTest {
                 PATH=$PWD:$PATH .ci/run; echo "exit code $?"
                 """;
         return CiScript.run("long-slices.sh", folder, commands.formatted(exitCodeOfAll, exitCodeOfSlice));
+    }
+
+    /** Runs the workflow's own command, with a Maven that prints its arguments and fails. */
+    @ParameterizedTest
+    @CsvSource({"7, 700000", "8, 800000"})
+    void shouldGiveEachNightItsOwnSeedAndSayHowToRepeatAFailure(String night, String seed, @TempDir Path folder)
+            throws Exception {
+        Files.writeString(Files.createDirectory(folder.resolve(".ci")).resolve("long-tests"), "1 1 ops ATest\n");
+        String arguments = Files.readAllLines(REPO_ROOT.resolve(".github/workflows/nightly.yml")).stream()
+                .filter(line -> line.contains("./steel test --long"))
+                .map(line -> line.substring(line.indexOf("--long")))
+                .findFirst()
+                .orElseThrow()
+                .replace("${{ matrix.slice }}", "1")
+                .replace("${{ github.run_number }}", night);
+        String commands =
+                """
+                need_maven() { :; }; install_test_packages() { :; }; unmet_needs() { :; }; rows_use() { false; }
+                compile_tests() { :; }; maven_tests() { echo "mvn $*"; result=1; }
+                home=. state=.; (run_tests %s); echo "exit code $?"
+                """;
+
+        List<String> lines = CiScript.run("tests.sh", folder, commands.formatted(arguments));
+
+        assertThat(lines).anyMatch(line -> line.startsWith("mvn ") && line.contains(" -Dsteel.seed=" + seed + " "));
+        assertThat(lines).endsWith("steel test: to repeat this run: ./steel test --long --slice 1 -Dsteel.seed=" + seed, "exit code 1");
     }
 
     /** Maven succeeds if the unmet needs of this machine exclude every test. */
