@@ -23,7 +23,11 @@ import picocli.CommandLine.Spec;
         name = "backup",
         description = "Back up a control node's jobs, runs, tokens and keys to one file. The node may be running.",
         mixinStandardHelpOptions = true,
-        footer = {"", "Keep the file secret: it contains the cluster's tokens. steel restore FILE restores it.", "The command names what it omits. If the backup should have had that, it keeps the file and exits with 1."})
+        footer = {
+            "",
+            "Keep the file secret: it contains the cluster's tokens. steel restore FILE restores it.",
+            "The command names what it omits. If the backup should have had that, it keeps the file and exits with 1."
+        })
 public final class BackupCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
@@ -44,7 +48,8 @@ public final class BackupCommand implements Callable<Integer> {
         }
         List<Omission> omissions;
         try (ProgressLine progress = Invocation.of(spec).progress("saving")) {
-            omissions = NodeBackup.write(node, out.toAbsolutePath(), (done, total) -> progress.show(done, total, megabytes(done)));
+            omissions = NodeBackup.write(
+                    node, out.toAbsolutePath(), (done, total) -> progress.show(done, total, megabytes(done)));
         }
         PrintWriter err = spec.commandLine().getErr();
         omissions.forEach(omission -> err.println(line(omission)));
@@ -56,9 +61,13 @@ public final class BackupCommand implements Callable<Integer> {
         return 0;
     }
 
-    /** A submitter chooses the names and targets of some links, so control characters are replaced. */
     static String line(Omission omission) {
-        return (omission.isFault() ? "Warning: " : "Note: ") + omission.text().replaceAll("\\p{Cc}", "?");
+        return (omission.isFault() ? "Warning: " : "Note: ") + printable(omission.text());
+    }
+
+    /** A submitter chooses the names and targets of some links, so control characters are replaced. */
+    static String printable(String text) {
+        return text.replaceAll("\\p{Cc}", "?");
     }
 
     static String megabytes(long bytes) {

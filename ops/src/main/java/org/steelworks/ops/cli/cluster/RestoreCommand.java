@@ -47,14 +47,15 @@ public final class RestoreCommand implements Callable<Integer> {
         }
         NodeRestore.Result result;
         try (ProgressLine progress = Invocation.of(spec).progress("restoring")) {
-            result = NodeRestore.run(file, to, jobsTo, (done, total) -> progress.show(done, total, BackupCommand.megabytes(done)));
+            result = NodeRestore.run(
+                    file, to, jobsTo, (done, total) -> progress.show(done, total, BackupCommand.megabytes(done)));
         }
         PrintWriter err = spec.commandLine().getErr();
         if (!result.omissions().isEmpty()) {
             err.println("The backup lacks the following:");
         }
         result.omissions().forEach(omission -> err.println("  " + BackupCommand.line(omission)));
-        result.notes().forEach(err::println);
+        result.notes().forEach(note -> err.println(BackupCommand.printable(note)));
         spec.commandLine().getOut().println(result.node());
         return 0;
     }

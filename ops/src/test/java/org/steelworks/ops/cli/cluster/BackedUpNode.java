@@ -94,7 +94,8 @@ final class BackedUpNode {
 
     /** Moves a file or folder to another disk, and leaves a link. Returns its new place. */
     Path moveAndLink(Path path, String name) throws IOException {
-        Path target = Files.move(path, Files.createDirectories(dir.resolve("large")).resolve(name));
+        Path target =
+                Files.move(path, Files.createDirectories(dir.resolve("large")).resolve(name));
         Files.createSymbolicLink(path, target);
         return target;
     }

@@ -33,9 +33,21 @@ class BackupLinksTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "token", ".witness", "jobs", "jobs/pretrain-0001", "jobs/sft-0007", "jobs/uploads", "jobs/uploads/0123456789abcdef",
-        "jobs/pretrain-0001/checkpoints", "jobs/pretrain-0001/" + BackedUpNode.CHECKPOINT, "jobs/pipeline-0002/1-pretrain",
-        "jobs/pipeline-0002/1-pretrain/checkpoints"})
+    @ValueSource(
+            strings = {
+                "",
+                "token",
+                ".witness",
+                "jobs",
+                "jobs/pretrain-0001",
+                "jobs/sft-0007",
+                "jobs/uploads",
+                "jobs/uploads/0123456789abcdef",
+                "jobs/pretrain-0001/checkpoints",
+                "jobs/pretrain-0001/" + BackedUpNode.CHECKPOINT,
+                "jobs/pipeline-0002/1-pretrain",
+                "jobs/pipeline-0002/1-pretrain/checkpoints"
+            })
     void shouldFollowAnOperatorsLink(String name) throws IOException {
         write(cluster.jobs.resolve(BackedUpNode.UPLOAD + "/train.jsonl"), "rows");
         write(cluster.jobs.resolve("sft-0007/ledger.jsonl"), "of a deleted job");
@@ -124,7 +136,8 @@ class BackupLinksTest {
         cluster.moveAndLink(run.resolve("checkpoints"), "checkpoints");
         write(run.resolve("recipe.resolved.yaml"), "# recipe digest 0123\n");
 
-        assertThat(cluster.backUp(1)).contains("Job pretrain-0001 is incomplete", "not an intact checkpoint of that run");
+        assertThat(cluster.backUp(1))
+                .contains("Job pretrain-0001 is incomplete", "not an intact checkpoint of that run");
 
         cluster.restoreCopy();
         assertThat(cluster.copy().resolve("jobs/pretrain-0001/checkpoints")).isEmptyDirectory();
@@ -141,7 +154,8 @@ class BackupLinksTest {
         "jobs/pretrain-0001/checkpoints, checkpoints, loops, incomplete",
         "jobs/pretrain-0001/checkpoints, ledger.jsonl, not a folder, incomplete"
     })
-    void shouldFailForAnOperatorsLinkThatLeadsNowhere(String name, String target, String why, String state) throws IOException {
+    void shouldFailForAnOperatorsLinkThatLeadsNowhere(String name, String target, String why, String state)
+            throws IOException {
         Path link = cluster.node.resolve(name);
         Disk.delete(link);
         Files.createSymbolicLink(link, Path.of(target));
@@ -157,7 +171,8 @@ class BackupLinksTest {
         Files.createSymbolicLink(run.resolve("loop\nWarning"), Path.of(".."));
 
         assertThat(cluster.backUp(0))
-                .contains("gone is a link to nowhere, which does not exist", "loop?Warning is a link to .., which loops");
+                .contains(
+                        "gone is a link to nowhere, which does not exist", "loop?Warning is a link to .., which loops");
     }
 
     @Test

@@ -51,7 +51,9 @@ class BackupSizesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldRestoreEveryByteModeAndFolder(boolean stopped) throws IOException {
-        for (int size : new int[] {0, 1, READ - 1, READ, READ + 1, 3 * READ + 77, MIB - 1, MIB, MIB + 1, 2 * MIB, 3 * MIB + 4321}) {
+        for (int size :
+                new int[] {0, 1, READ - 1, READ, READ + 1, 3 * READ + 77, MIB - 1, MIB, MIB + 1, 2 * MIB, 3 * MIB + 4321
+                }) {
             random(run.resolve("start/" + size + ".bin"), size);
         }
         for (int i = 0; i < 3; i++) {
@@ -73,7 +75,8 @@ class BackupSizesTest {
 
         cluster.backUp(0);
         assertThat(tree(cluster.node)).isEqualTo(expected);
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(cluster.file))).isEqualTo("rw-------");
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(cluster.file)))
+                .isEqualTo("rw-------");
         Disk.delete(cluster.node);
         CliRun restore = CliRun.of("restore", cluster.file);
 

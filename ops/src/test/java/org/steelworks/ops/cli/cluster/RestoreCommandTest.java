@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -40,13 +41,15 @@ class RestoreCommandTest {
 
     private Path moveJobsOutside() throws IOException {
         Path jobs = Files.move(cluster.jobs, cluster.dir.resolve("shared"));
+        Files.setPosixFilePermissions(jobs, PosixFilePermissions.fromString("rwxr-x---"));
         JobsLocation.note(cluster.node, jobs);
         cluster.record("pretrain-0001", jobs.resolve("pretrain-0001"), "SUCCEEDED", 4, "");
         return jobs;
     }
 
     private String restore(Object... options) {
-        CliRun restore = CliRun.of(Stream.concat(Stream.of("restore", cluster.file), Stream.of(options)).toArray());
+        CliRun restore = CliRun.of(Stream.concat(Stream.of("restore", cluster.file), Stream.of(options))
+                .toArray());
         assertThat(restore.exitCode()).as(restore.err()).isZero();
         return restore.err();
     }
@@ -54,7 +57,8 @@ class RestoreCommandTest {
     private void assertRefused(String message, Object... options) throws IOException {
         Map<String, String> before = tree(cluster.dir);
 
-        CliRun restore = CliRun.of(Stream.concat(Stream.of("restore", cluster.file), Stream.of(options)).toArray());
+        CliRun restore = CliRun.of(Stream.concat(Stream.of("restore", cluster.file), Stream.of(options))
+                .toArray());
 
         assertThat(restore.exitCode()).as(restore.err()).isEqualTo(1);
         assertThat(restore.err()).contains(message);
@@ -64,7 +68,12 @@ class RestoreCommandTest {
     private void assertEditIsRefused(String name, Consumer<Map<String, byte[]>> edit) throws IOException {
         cluster.backUp(0);
         cluster.edit(edit);
-        assertRefused(name + " is damaged in " + cluster.file, "--to", cluster.copy(), "--jobs-to", cluster.dir.resolve("disk/jobs"));
+        assertRefused(
+                name + " is damaged in " + cluster.file,
+                "--to",
+                cluster.copy(),
+                "--jobs-to",
+                cluster.dir.resolve("disk/jobs"));
     }
 
     @Test
@@ -77,8 +86,13 @@ class RestoreCommandTest {
         assertEditIsRefused("steel-backup-of", entries -> entries.get("steel-backup-of")[1] ^= 1);
         assertEditIsRefused(FORMAT, entries -> entries.remove(FORMAT));
         assertEditIsRefused(CONTENTS, entries -> entries.remove(CONTENTS));
-        assertEditIsRefused(CONTENTS, entries -> entries.put(
-                CONTENTS, new String(entries.get(CONTENTS), UTF_8).replace("rw-", "rwx").getBytes(UTF_8)));
+        assertEditIsRefused(
+                CONTENTS,
+                entries -> entries.put(
+                        CONTENTS,
+                        new String(entries.get(CONTENTS), UTF_8)
+                                .replace("rw-", "rwx")
+                                .getBytes(UTF_8)));
     }
 
     @Test
@@ -119,8 +133,8 @@ class RestoreCommandTest {
 
     /** Release 0.4.0 wrote the same entries, except for these two and those of checkpoints' folders. */
     private void makeBackupOld() throws IOException {
-        cluster.edit(entries -> entries.keySet().removeAll(
-                Set.of(FORMAT, CONTENTS, "jobs/pretrain-0001/" + BackedUpNode.CHECKPOINT + "/")));
+        cluster.edit(entries -> entries.keySet()
+                .removeAll(Set.of(FORMAT, CONTENTS, "jobs/pretrain-0001/" + BackedUpNode.CHECKPOINT + "/")));
     }
 
     @Test
@@ -130,7 +144,9 @@ class RestoreCommandTest {
         makeBackupOld();
         cluster.edit(entries -> entries.keySet().removeIf(name -> name.startsWith("jobs/pretrain-0002/")));
 
-        assertThat(cluster.restoreCopy()).contains("Job pretrain-0002 is omitted").doesNotContain("pretrain-0001");
+        assertThat(cluster.restoreCopy())
+                .contains("Job pretrain-0002 is omitted")
+                .doesNotContain("pretrain-0001");
 
         Path restored = cluster.copy().resolve("jobs/pretrain-0001");
         assertThat(tree(restored).keySet()).isEqualTo(tree(run).keySet());
@@ -163,7 +179,8 @@ class RestoreCommandTest {
         Disk.delete(jobs.resolve("pretrain-0001"));
         Map<String, String> original = tree(cluster.node);
 
-        assertThat(cluster.restoreCopy()).contains("The jobs are now in " + cluster.copy().resolve("jobs"));
+        assertThat(cluster.restoreCopy())
+                .contains("The jobs are now in " + cluster.copy().resolve("jobs"));
 
         assertThat(tree(cluster.copy().resolve("jobs"))).isEqualTo(saved);
         assertThat(JobsLocation.of(cluster.copy())).isEqualTo(Path.of("jobs"));
@@ -173,6 +190,7 @@ class RestoreCommandTest {
 
     @Test
     void shouldPutTheJobsOnAnotherDisk() throws IOException {
+        Files.setPosixFilePermissions(cluster.jobs, PosixFilePermissions.fromString("rwxr-x---"));
         cluster.moveAndLink(cluster.jobs, "jobs");
         cluster.backUp(0);
         Path disk = cluster.dir.resolve("disk/jobs");
@@ -202,7 +220,9 @@ class RestoreCommandTest {
         cluster.backUp(0);
         Disk.delete(cluster.node);
 
-        assertThat(restore()).contains(jobs + " already had these entries", "pretrain-0001").doesNotContain("Set ");
+        assertThat(restore())
+                .contains(jobs + " already had these entries", "pretrain-0001")
+                .doesNotContain("Set ");
     }
 
     @Test
@@ -216,7 +236,12 @@ class RestoreCommandTest {
         assertRefused("is inside " + cluster.node, "--to", cluster.node.resolve("trial"));
         assertRefused("is inside " + target, "--to", target.resolve("trial"));
         assertRefused("is inside " + target, "--to", cluster.copy(), "--jobs-to", target.resolve("trial"));
-        assertRefused("is inside " + cluster.copy(), "--to", cluster.copy(), "--jobs-to", cluster.copy().resolve("runs"));
+        assertRefused(
+                "is inside " + cluster.copy(),
+                "--to",
+                cluster.copy(),
+                "--jobs-to",
+                cluster.copy().resolve("runs"));
         assertRefused("is not empty", "--to", cluster.copy(), "--jobs-to", used);
     }
 

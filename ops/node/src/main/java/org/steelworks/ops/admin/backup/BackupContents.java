@@ -48,7 +48,10 @@ record BackupContents(
 
     /** Returns the names of the items that are files. */
     static List<String> files(List<Item> items) {
-        return items.stream().filter(item -> !item.namesFolder()).map(Item::name).toList();
+        return items.stream()
+                .filter(item -> !item.namesFolder())
+                .map(Item::name)
+                .toList();
     }
 
     byte[] encode() throws IOException {

@@ -77,8 +77,10 @@ final class BackupWriter implements NodeWalk.Visitor, Closeable {
         if (after.matches(entry)) {
             note(entry, after.sha256());
         } else if (after.equals(before)) {
-            throw new FileSystemException(source.toString(), null, "its copy differs, although the file has not changed;"
-                    + " check this machine's disks and memory");
+            throw new FileSystemException(
+                    source.toString(),
+                    null,
+                    "its copy differs, although the file has not changed;" + " check this machine's disks and memory");
         } else {
             // A run rewrites the end of its ledger when it resumes. No state of the source has the bytes of this copy.
             note(entry, null);

@@ -55,10 +55,10 @@ final class KnownJobs {
             }
         }
         Map<Path, JobFolder> assigned = new HashMap<>();
-        live.values().stream().filter(KnownJobs::hasItsId).forEach(folder -> assigned.put(folder.dir(), folder));
+        live.values().stream().filter(this::isDefault).forEach(folder -> assigned.put(folder.dir(), folder));
         live.forEach((job, folder) -> {
             JobFolder outer = assigned.get(folder.dir().getParent());
-            jobs.add(job(job, folder, hasItsId(folder) || (outer != null && folder.isStageOf(outer))));
+            jobs.add(job(job, folder, isDefault(folder) || (outer != null && folder.isStageOf(outer))));
         });
     }
 
@@ -66,14 +66,17 @@ final class KnownJobs {
         try {
             return Optional.of(JobRecord.of(facts.read(id).orElseThrow(IOException::new)));
         } catch (IOException e) {
-            unreadable.add(new Omission("Job " + id + " may be missing: its record in "
-                    + layout.pathOf(layout.state().resolve(FactFolder.NAME)) + " cannot be read.", true));
+            unreadable.add(new Omission(
+                    "Job " + id + " may be missing: its record in "
+                            + layout.pathOf(layout.state().resolve(FactFolder.NAME)) + " cannot be read.",
+                    true));
             return Optional.empty();
         }
     }
 
-    private static boolean hasItsId(JobFolder folder) {
-        return folder.dir().endsWith(folder.job().value());
+    private boolean isDefault(JobFolder folder) {
+        return layout.nameOf(folder.dir())
+                .equals(Optional.of(layout.jobs().resolve(folder.job().value())));
     }
 
     private Job job(JobRecord job, JobFolder folder, boolean isAssigned) {
@@ -91,7 +94,9 @@ final class KnownJobs {
                 isAssigned,
                 job.hasWorked(),
                 job.resultInFolder().map(JobRecord.Result::step).orElse(0L),
-                outputs.stream().filter(output -> layout.nameOf(output).isEmpty()).toList());
+                outputs.stream()
+                        .filter(output -> layout.nameOf(output).isEmpty())
+                        .toList());
     }
 
     LinkRule linkRule() {
@@ -99,10 +104,7 @@ final class KnownJobs {
         Set<Path> chosen = new HashSet<>();
         for (Job job : jobs) {
             if (job.name() != null) {
-                // A submitter may also give a --dir that ends with the id that the job will get.
-                boolean isNodes = job.isAssigned()
-                        && (job.name().equals(layout.jobs().resolve(job.id())) || !job.name().endsWith(job.id()));
-                (isNodes ? assigned : chosen).add(job.name());
+                (job.isAssigned() ? assigned : chosen).add(job.name());
             }
         }
         return new LinkRule(layout.state(), layout.jobs(), assigned, chosen);
@@ -120,7 +122,8 @@ final class KnownJobs {
         List<Omission> omissions = new ArrayList<>(unreadable);
         if (versions.isEmpty()) {
             omissions.add(new Omission(
-                    "The node has no list of its jobs yet, so jobs outside " + layout.node() + " are not named.", false));
+                    "The node has no list of its jobs yet, so jobs outside " + layout.node() + " are not named.",
+                    false));
         }
         for (Job job : jobs) {
             if (!JobRecord.isDeletion(now.getOrDefault(job.id(), 0L))) {

@@ -66,13 +66,16 @@ record LinkRule(Path state, Path jobs, Set<Path> assigned, Set<Path> chosen) {
             return Action.SKIP;
         } else if (link.startsWith(uploads())) {
             return inUploads(link);
-        } else if (parent.equals(jobs) && (name.equals(FactFolder.NAME) || JOB_ID.matcher(name).matches())) {
+        } else if (parent.equals(jobs)
+                && (name.equals(FactFolder.NAME) || JOB_ID.matcher(name).matches())) {
             return Action.FOLLOW;
         } else if (parent.equals(state) || link.getNameCount() == 1) {
             return Action.FOLLOW;
         }
         for (Path folder = parent; !folder.toString().isEmpty(); folder = parentOf(folder)) {
-            if (assigned.contains(folder) || chosen.contains(folder) || parentOf(folder).equals(jobs)) {
+            if (assigned.contains(folder)
+                    || chosen.contains(folder)
+                    || parentOf(folder).equals(jobs)) {
                 return inRun(folder.relativize(link));
             }
         }

@@ -67,7 +67,8 @@ public final class NodeBackup {
                 throw namesItsPath;
             } catch (IOException e) {
                 throw new IOException(
-                        "cannot write " + file + ": " + e.getMessage() + ". Free space there, or give another --out", e);
+                        "cannot write " + file + ": " + e.getMessage() + ". Free space there, or give another --out",
+                        e);
             } finally {
                 Files.deleteIfExists(staging);
             }

@@ -67,6 +67,8 @@ public final class NodeRestore {
 
     /** Paths that a failure removes, newest first. */
     private final Deque<Path> created = new ArrayDeque<>();
+    /** Their new parent folders, innermost first. Another program may have begun to use one. */
+    private final Deque<Path> parents = new ArrayDeque<>();
 
     private final List<BackupContents.Item> restored = new ArrayList<>();
     private final Set<Path> kept = new TreeSet<>();
@@ -138,10 +140,19 @@ public final class NodeRestore {
         if (hasJobsTo) {
             requireApart(jobsDir, List.of(node));
             requireApart(node, List.of(jobsDir));
-            requireApart(jobsDir, originalFolders().stream().filter(Files::exists).filter(folder -> isElsewhere()).toList());
+            requireApart(
+                    jobsDir,
+                    originalFolders().stream()
+                            .filter(Files::exists)
+                            .filter(folder -> isElsewhere())
+                            .toList());
             Set<String> harmless = Set.of(STAGING, "lost+found");
             if (Files.exists(jobsDir, LinkOption.NOFOLLOW_LINKS)
-                    && !Disk.list(jobsDir, entry -> !harmless.contains(entry.getFileName().toString())).isEmpty()) {
+                    && !Disk.list(
+                                    jobsDir,
+                                    entry -> !harmless.contains(
+                                            entry.getFileName().toString()))
+                            .isEmpty()) {
                 throw new IOException(jobsDir + " is not empty: give a new folder with --jobs-to; nothing was changed");
             }
         }
@@ -150,7 +161,10 @@ public final class NodeRestore {
     private List<Path> originalFolders() {
         List<Path> folders = new ArrayList<>(List.of(origin.path()));
         // The folder of jobs may contain the node's folder, and thus also the places beside it.
-        jobsOutside.map(BackupArchive.Location::path).filter(dir -> !origin.path().startsWith(dir)).ifPresent(folders::add);
+        jobsOutside
+                .map(BackupArchive.Location::path)
+                .filter(dir -> !origin.path().startsWith(dir))
+                .ifPresent(folders::add);
         archive.contents().ifPresent(contents -> contents.links().values().forEach(link -> folders.add(Path.of(link))));
         return folders;
     }
@@ -197,6 +211,9 @@ public final class NodeRestore {
         if (hasSeparateJobs()) {
             createStaging(staged(jobsDir));
         }
+        if (jobsOutside.isPresent()) {
+            writing(jobsDir, () -> setMode(jobsOutside.get().item(), Files.createDirectories(staged(jobsDir))));
+        }
         archive.items().stream().filter(item -> !isKept(Path.of(item.name()))).forEach(restored::add);
         long total = restored.stream().mapToLong(BackupContents.Item::bytes).sum();
         AtomicLong done = new AtomicLong();
@@ -227,12 +244,13 @@ public final class NodeRestore {
     /** Replaces what a killed restore has left. */
     private void createStaging(Path folder) throws IOException {
         Disk.delete(folder);
-        List<Path> missing = new ArrayList<>(Stream.iterate(folder, Files::notExists, Path::getParent).toList());
-        Collections.reverse(missing);
+        List<Path> missing = Stream.iterate(folder.getParent(), Files::notExists, Path::getParent)
+                .toList();
+        for (int i = missing.size() - 1; i >= 0; i--) {
+            parents.push(missing.get(i));
+        }
         writing(folder, () -> {
-            for (Path path : missing) {
-                created.push(Disk.createFolders(path));
-            }
+            created.push(Disk.createFolders(folder));
             Files.setPosixFilePermissions(folder, OWNER);
         });
     }
@@ -302,19 +320,23 @@ public final class NodeRestore {
     }
 
     private boolean hasMovedJobs() {
-        return isElsewhere() || jobsOutside.filter(old -> !old.path().equals(jobsDir)).isPresent();
+        return isElsewhere()
+                || jobsOutside.filter(old -> !old.path().equals(jobsDir)).isPresent();
     }
 
     private void publishJobs() throws IOException {
+        if (parents.contains(jobsDir)) {
+            Files.setPosixFilePermissions(jobsDir, Files.getPosixFilePermissions(staged(jobsDir)));
+        }
         for (Path entry : Disk.list(staged(jobsDir))) {
             created.push(Disk.rename(entry, jobsDir.resolve(entry.getFileName())));
         }
         Files.delete(staged(jobsDir));
-        if (created.contains(jobsDir) && jobsOutside.isPresent()) {
-            setMode(jobsOutside.get().item(), jobsDir);
-        }
         Disk.sync(jobsDir);
-        List<Path> runs = kept.stream().map(Path::getFileName).filter(name -> !name.toString().startsWith(".")).toList();
+        List<Path> runs = kept.stream()
+                .map(Path::getFileName)
+                .filter(name -> !name.toString().startsWith("."))
+                .toList();
         if (!runs.isEmpty()) {
             notes.add(jobsDir + " already had these entries, which were left as they are: "
                     + runs.stream().map(Path::toString).collect(Collectors.joining(", ")) + ".");
@@ -329,6 +351,9 @@ public final class NodeRestore {
                 failure.addSuppressed(e);
             }
         }
+        for (Path parent : parents) {
+            var unused = parent.toFile().delete();
+        }
     }
 
     /** Says which links became folders. Restores the link by which the operator reached the node's folder. */
@@ -337,8 +362,9 @@ public final class NodeRestore {
             notes.add("steel up --dir DIR expects this folder as DIR/node. Move it there before you run that command.");
         }
         archive.contents().ifPresent(contents -> {
-            contents.links().forEach((link, target) ->
-                    notes.add(link + " was a link to " + target + ". Its content was restored, and not the link."));
+            contents.links()
+                    .forEach((link, target) -> notes.add(
+                            link + " was a link to " + target + ". Its content was restored, and not the link."));
             Path named = Path.of(contents.namedAs());
             if (!isElsewhere() && Files.notExists(named, LinkOption.NOFOLLOW_LINKS)) {
                 try {

@@ -17,6 +17,7 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -211,7 +212,7 @@ final class NodeWalk {
                     ? ", which does not exist. Mount its disk, or remove the link"
                     : e instanceof AccessDeniedException
                             ? ", which this user may not read"
-                            : ", which loops or passes through a file. Correct the link";
+                            : ", which loops or cannot be reached (" + e.getReason() + ")";
             leave(name, subject + why, action != LinkRule.Action.SKIP);
             return;
         }
@@ -221,10 +222,11 @@ final class NodeWalk {
         }
         switch (action) {
             case SKIP -> skip(name, subject + ". It is not followed, because a submitter or a program can make it");
-            case MISS -> miss(
-                    name,
-                    subject + ". It is not followed, because a submitter can make it. Link the whole run, its"
-                            + " checkpoints or all uploads instead");
+            case MISS ->
+                miss(
+                        name,
+                        subject + ". It is not followed, because a submitter can make it. Link the whole run, its"
+                                + " checkpoints or all uploads instead");
             case FOLLOW -> {
                 if (!excluded.contains(target)) {
                     add(target, name, false);
@@ -259,22 +261,29 @@ final class NodeWalk {
             skip(name, foreign);
             return;
         }
-        Manifest manifest;
-        try {
-            manifest = CheckpointFolder.open(new DirectoryStore(folder), "").manifest();
-        } catch (IOException | FormatException e) {
-            if (Files.notExists(folder, LinkOption.NOFOLLOW_LINKS)) {
-                throw new NoSuchFileException(folder.toString());
-            }
-            miss(name, foreign);
-            return;
-        }
-        Path run = layout.pathOf(LinkRule.parentOf(LinkRule.parentOf(name)));
-        if (manifest.facts().recipeDigest().equals(FolderRecipe.digest(run))) {
-            Set<String> files = manifest.files().keySet();
+        Optional<Manifest> manifest = manifestOfRun(folder, layout.pathOf(LinkRule.parentOf(LinkRule.parentOf(name))));
+        if (manifest.isPresent()) {
+            Set<String> files = manifest.get().files().keySet();
             addCheckpoint(folder, name, file -> file.equals(Manifest.FILE) || files.contains(file));
+        } else if (Files.notExists(folder, LinkOption.NOFOLLOW_LINKS)) {
+            throw new NoSuchFileException(folder.toString());
         } else {
             miss(name, foreign);
+        }
+    }
+
+    /** Returns empty unless the folder is a complete checkpoint with the run's recipe digest. */
+    private static Optional<Manifest> manifestOfRun(Path folder, Path run) {
+        try {
+            if (!Files.isRegularFile(folder.resolve(Manifest.FILE))) {
+                return Optional.empty();
+            }
+            String digest = FolderRecipe.digest(run);
+            return Optional.of(CheckpointFolder.open(new DirectoryStore(folder), "")
+                            .manifest())
+                    .filter(manifest -> manifest.facts().recipeDigest().equals(digest));
+        } catch (IOException | FormatException e) {
+            return Optional.empty();
         }
     }
 
@@ -287,7 +296,9 @@ final class NodeWalk {
             for (Path file : Disk.list(folder)) {
                 PosixFileAttributes attributes = attributes(file);
                 if (!isPart.test(file.getFileName().toString())) {
-                    skip(name.resolve(file.getFileName()), "is omitted, because it is no part of the linked checkpoint");
+                    skip(
+                            name.resolve(file.getFileName()),
+                            "is omitted, because it is no part of the linked checkpoint");
                 } else if (attributes.isRegularFile()) {
                     opened.add(new Open(file, FileChannel.open(file, LinkOption.NOFOLLOW_LINKS), attributes));
                 } else {
@@ -296,7 +307,8 @@ final class NodeWalk {
             }
             visitor.folder(name, ofFolder);
             for (Open file : opened) {
-                visitor.file(name.resolve(file.source().getFileName()), file.source(), file.channel(), file.attributes());
+                visitor.file(
+                        name.resolve(file.source().getFileName()), file.source(), file.channel(), file.attributes());
             }
         } finally {
             for (Open file : opened) {

@@ -33,7 +33,8 @@ final class OmissionRule {
         String omitted = "Job " + job.id() + " is omitted: ";
         if (name == null) {
             return List.of(new Omission(
-                    omitted + "its folder " + job.dir() + " is outside the node's folder and the folder of jobs, as with"
+                    omitted + "its folder " + job.dir()
+                            + " is outside the node's folder and the folder of jobs, as with"
                             + " --dir. Save it separately.",
                     false));
         }

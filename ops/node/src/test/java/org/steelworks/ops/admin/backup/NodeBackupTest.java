@@ -75,7 +75,8 @@ class NodeBackupTest {
         AtomicBoolean changed = new AtomicBoolean();
         NodeBackup.write(node, file, (done, total) -> {
             if (done > 1 << 20 && !changed.getAndSet(true)) {
-                try (RandomAccessFile open = new RandomAccessFile(run.resolve("ledger.jsonl").toFile(), "rw")) {
+                try (RandomAccessFile open =
+                        new RandomAccessFile(run.resolve("ledger.jsonl").toFile(), "rw")) {
                     change.apply(open);
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
@@ -124,7 +125,8 @@ class NodeBackupTest {
     void shouldReportProgressUpToTheSizeOfLinkedFiles() throws IOException {
         Files.write(run.resolve("weights"), new byte[(3 << 20) + 99]);
         Files.createSymbolicLink(node.resolve("jobs"), Files.move(node.resolve("jobs"), dir.resolve("large")));
-        long size = Files.size(node.resolve(".witness/_mark@1")) + (3 << 20) + 99 + "manifest 10part 10up to 10".length();
+        long size =
+                Files.size(node.resolve(".witness/_mark@1")) + (3 << 20) + 99 + "manifest 10part 10up to 10".length();
         List<List<Long>> reports = new ArrayList<>();
 
         NodeBackup.write(node, file, (done, total) -> reports.add(List.of(done, total)));

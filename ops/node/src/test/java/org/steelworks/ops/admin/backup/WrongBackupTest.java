@@ -27,13 +27,14 @@ class WrongBackupTest implements Fuzzed {
         Files.writeString(node.resolve("ledger"), LEDGER);
         Path file = folder.resolve("backup.zip");
         NodeBackup.write(node, file, (done, total) -> {});
-        return List.of(new MalformedInputs(List.of(Files.readAllBytes(file)), BackupArchive.Damaged.class, 64 << 20, bytes -> {
-            Files.write(file, bytes);
-            Path copy = folder.resolve("copy");
-            Disk.delete(copy);
-            NodeRestore.run(file, copy, null, (done, total) -> {});
-            assertThat(copy.resolve("ledger")).hasContent(LEDGER);
-        }));
+        return List.of(
+                new MalformedInputs(List.of(Files.readAllBytes(file)), BackupArchive.Damaged.class, 64 << 20, bytes -> {
+                    Files.write(file, bytes);
+                    Path copy = folder.resolve("copy");
+                    Disk.delete(copy);
+                    NodeRestore.run(file, copy, null, (done, total) -> {});
+                    assertThat(copy.resolve("ledger")).hasContent(LEDGER);
+                }));
     }
 
     @Test
