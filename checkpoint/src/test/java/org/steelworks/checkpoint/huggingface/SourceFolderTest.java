@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -230,6 +231,24 @@ class SourceFolderTest {
                     .hasMessageContaining("only the text model can have an adapter");
             LargeModelTest.flip(file, position);
         }
+    }
+
+    @Test
+    void shouldReadSmallFilesUpToTheirLimits() throws IOException {
+        model(wrapper("gemma3", "gemma3_text", ""), name -> name.replaceFirst("^model\\.", "model.language_model."));
+        Path preprocessor = Files.write(folder.resolve("preprocessor_config.json"), new byte[(16 << 20) + 1]);
+        assertThatThrownBy(() -> export(UnaryOperator.identity())).hasMessageContaining("larger than 16 MiB");
+        Files.write(preprocessor, new byte[16 << 20]);
+        assertThat(export(UnaryOperator.identity()).resolve(preprocessor.getFileName()))
+                .hasSize(16 << 20);
+
+        String config =
+                "{'peft_type': 'LORA', 'r': 7, 'lora_alpha': 1, 'base_model_name_or_path': '.'}".replace('\'', '"');
+        Path file =
+                Files.writeString(folder.resolve(PeftConfig.FILE), " ".repeat((1 << 20) - config.length()) + config);
+        assertThat(PeftConfig.read(folder).rank()).isEqualTo(7);
+        Files.writeString(file, " ", StandardOpenOption.APPEND);
+        assertThatThrownBy(() -> PeftConfig.read(folder)).hasMessageContaining("larger than 1048576 bytes");
     }
 
     private static String wrapper(String type, String textType, String more) {

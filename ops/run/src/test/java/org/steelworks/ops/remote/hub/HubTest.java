@@ -523,4 +523,17 @@ class HubTest {
 
         assertThat(commit.allFileNames()).isEqualTo(many.keySet());
     }
+
+    @Test
+    void readsAnIndexOfUpToTwoMebibytes() throws IOException {
+        String index = "{\"weight_map\": {\"x\": \"" + WEIGHTS + "\"}}";
+        String largest = " ".repeat((2 << 20) - index.length()) + index;
+        files.put(RepositoryFiles.INDEX, largest.getBytes(UTF_8));
+        server.push("main", FIRST_COMMIT, files);
+        assertComplete(fetch(REPO_ID));
+
+        files.put(RepositoryFiles.INDEX, (largest + " ").getBytes(UTF_8));
+        server.push("main", SECOND_COMMIT, files);
+        assertFetchFails(REPO_ID).hasMessageContaining("larger than 2 MiB");
+    }
 }

@@ -183,4 +183,50 @@ class S3PartsTest {
 
         RandomFiles.assertSameFiles(cache.path(url), original);
     }
+
+    @Test
+    void shouldResumeAPublicationThatBrokeOffInALaterPart() throws IOException {
+        S3Url url = S3Url.parse("s3://plain/out");
+        S3Cache cache = new S3Cache(dir.resolve("cache"));
+        Predicate<FaultyProxy.Request> thirdPart =
+                request -> request.path().contains("/large") && request.path().contains("partNumber=3");
+        try (S3Output output = new S3Output(url, settings(1000), cache)) {
+            output.claimFolder("export");
+            RandomFiles.write(output.path().resolve("small"), 500);
+            RandomFiles.write(output.path().resolve("large"), 3500);
+            proxy.runBefore(thirdPart, () -> Awaitility.await()
+                    .atMost(Duration.ofMinutes(1))
+                    .until(() -> server.objects().containsKey("plain/out/small")));
+            proxy.injectFault(thirdPart, 99, FaultyProxy.Fault.SLOW_DOWN);
+            assertThatThrownBy(() -> output.publishFolder("export", S3Progress.NONE))
+                    .hasMessageContaining("503");
+        }
+        proxy.reset();
+
+        try (S3Output output = new S3Output(url, settings(1000), cache)) {
+            assertThat(output.claimFolder("export")).isTrue();
+            output.publishFolder("export", S3Progress.NONE);
+        }
+
+        assertThat(server.objects())
+                .containsExactlyInAnyOrderEntriesOf(Map.of(
+                        "plain/out/small",
+                        RandomFiles.bytes(500, 500),
+                        "plain/out/large",
+                        RandomFiles.bytes(3500, 3500)));
+        assertThat(proxy.requests())
+                .noneMatch(request ->
+                        request.method().equals("PUT") && request.path().contains("/small"));
+    }
+
+    @Test
+    void shouldReadAnObjectIntoMemoryOnlyUpToTheLimit() throws IOException {
+        byte[] bytes = RandomFiles.bytes(100_000, 1);
+        server.objects().put("plain/a", bytes);
+
+        try (S3Storage storage = S3Storage.open(settings(1000))) {
+            assertThat(storage.get(OBJECT, bytes.length).orElseThrow().bytes()).isEqualTo(bytes);
+            assertThatThrownBy(() -> storage.get(OBJECT, bytes.length - 1)).hasMessageContaining("99999 bytes");
+        }
+    }
 }
