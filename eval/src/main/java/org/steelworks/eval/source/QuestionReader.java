@@ -114,7 +114,7 @@ final class QuestionReader {
     /** Returns the warnings about the rows that were read. */
     List<String> warnings() {
         List<String> warnings = new ArrayList<>();
-        markers.warning().ifPresent(warnings::add);
+        markers.warning().ifPresent(warning -> warnings.add("warning: " + warning));
         if (invalidPairs > 0) {
             warnings.add("warning: preference_acc leaves out invalid pairs: " + invalidPairs + ". The first: "
                     + firstInvalidPair);

@@ -170,6 +170,10 @@ public enum ReasonCode {
     QUANTIZING_COSTS("quantizing the starting model to 4 bits changes its loss from {0} to {1} on {2} tokens of the"
             + " run's data, which is far more than usual. If QLoRA has trained that model, this run loses that training:"
             + " start from its run or adapter, or export it again. Otherwise use LoRA without lora.base: nf4"),
+    QUANTIZING_UNMEASURED("the cost of quantizing the starting model was not measured: {0}. If QLoRA has trained that"
+            + " model, start from its run or adapter, because quantizing again may lose that training"),
+    QUANTIZING_LACKS_MEMORY("the control node has too little memory"),
+    QUANTIZING_LACKS_DATA("the control node has no row of the run's data"),
     REWARD_UNCONFIRMED("the replies of the reward program {0} cannot be confirmed, because it is not seen to finish"
             + " with each line. If it ever prints a second line for one input, rewards may be wrong until that line"
             + " arrives and fails the job. To rule that out, run it directly on Linux, and let its main thread read"
@@ -304,10 +308,10 @@ public enum ReasonCode {
     PREPARE_SEARCH_STAGE("stage {0} of the duplicate search"),
     PREPARE_PUBLISHING("writing the result: {0} of {1} units"),
     PREPARE_DISK_SMALL(
-            "warning: the disk of {0} may be too small. The job needs about {1} if it keeps all text, and {2} is free."
+            "the disk of {0} may be too small. The job needs about {1} if it keeps all text, and {2} is free."
                     + " Free disk space, or choose another output folder"),
     PREPARE_HUGE_FILE(
-            "warning: {0} ({1}) cannot be split, because of its compression, format or encoding. One node cleans it,"
+            "{0} ({1}) cannot be split, because of its compression, format or encoding. One node cleans it,"
                     + " and starts it again after an interruption. Split it, or store it as uncompressed JSON lines in UTF-8."
                     + " Such files above 1 GB: {2}"),
     PREPARE_PLANNED("the job processes {0:input} with {1} and writes to {2}"),

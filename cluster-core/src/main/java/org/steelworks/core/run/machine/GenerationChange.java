@@ -45,7 +45,9 @@ public final class GenerationChange {
             return;
         }
         run.enter(Phase.STOPPING, nowNs);
-        run.notices.emit(Type.STOPPING, run.history.lastAcceptedStep(), reason);
+        if (!reason.is(ReasonCode.RUN_STARTS)) {
+            run.notices.emit(Type.STOPPING, run.history.lastAcceptedStep(), reason);
+        }
         run.workers.all().forEach(member -> run.workers.askToStop(member, nowNs));
     }
 

@@ -233,7 +233,7 @@ class AuditVerdictsTest extends AuditFixture {
         machine.departures().onLeaving(member(2, 1), ReasonCode.SCALED_DOWN.of(), nowNs);
         machine.onTick(nowNs);
         machine.onTick(nowNs);
-        assertThat(causes(Type.STOPPING)).containsExactly(ReasonCode.RUN_STARTS.of(), ReasonCode.AUDIT_DUE.of());
+        assertThat(causes(Type.STOPPING)).containsExactly(ReasonCode.AUDIT_DUE.of());
         assertThat(regroupAt(3)).isEqualTo(new AuditPlan(Mode.CHECK, 4, 8));
         machine.onTick(nowNs);
         assertThat(machine.isRegistered(member(2, 1))).isTrue();

@@ -79,7 +79,6 @@ class RegistrationTest extends RecoveryFixture {
                 .containsExactly(
                         event(Type.JOINED, 0, A, -1, ReasonCode.REGISTERED.of()),
                         event(Type.JOINED, 0, B, -1, ReasonCode.REGISTERED.of()),
-                        event(Type.STOPPING, 0, -1, ReasonCode.RUN_STARTS.of()),
                         new Stop(A, 0),
                         new Stop(B, 0));
     }

@@ -164,7 +164,7 @@ public final class PrepareRun {
             List<Unit> remaining = plan.units().stream()
                     .filter(unit -> !ledger.completedUnits().containsKey(unit.number()))
                     .toList();
-            SizeWarnings.of(plan, remaining, Disk.freeBytes(spec.out())).forEach(listener::notice);
+            SizeWarnings.of(plan, remaining, Disk.freeBytes(spec.out())).forEach(listener::warning);
             FileChannel heldLock = lock;
             spawn(
                     new PrepareCoordinator.Work(

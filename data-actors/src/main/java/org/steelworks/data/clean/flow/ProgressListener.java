@@ -13,13 +13,13 @@ public interface ProgressListener {
 
     void progress(PrepareProgress progress);
 
-    /**
-     * Called before any progress, with a warning about the job's size or a notice about earlier work that is not
-     * resumed.
-     */
+    /** Called before any progress, with a notice about earlier work. */
     default void notice(Reason reason) {}
 
-    /** Creates a listener that passes notices to {@code print} and forwards updates to {@code progress}. */
+    /** Called before any progress, with a warning about the job's size. */
+    default void warning(Reason reason) {}
+
+    /** Creates a listener that passes notices and warnings to {@code print} and forwards updates to {@code progress}. */
     static ProgressListener of(Consumer<String> print, ProgressListener progress) {
         return new ProgressListener() {
             @Override
@@ -30,6 +30,11 @@ public interface ProgressListener {
             @Override
             public void notice(Reason reason) {
                 print.accept(reason.toString());
+            }
+
+            @Override
+            public void warning(Reason reason) {
+                print.accept("warning: " + reason);
             }
         };
     }

@@ -1,5 +1,7 @@
 package org.steelworks.data.finetune.example;
 
+import java.util.Optional;
+import org.steelworks.data.finetune.row.ReportLine;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -51,6 +53,14 @@ public record ExampleCounts(
     /** The number of invalid rows. */
     public long invalidCount() {
         return setAside.values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    public Optional<ReportLine> invalidRowsWarning() {
+        List<String> causes = setAside.entrySet().stream()
+                .map(cause -> cause.getKey() + ": " + formatCount(cause.getValue()))
+                .toList();
+        String text = "invalid rows are left out: " + formatCount(invalidCount()) + " of " + formatCount(rows);
+        return causes.isEmpty() ? Optional.empty() : Optional.of(new ReportLine(true, text, causes));
     }
 
     /** The number of used rows that have no answer, because the student of a teacher samples it. */

@@ -49,7 +49,7 @@ public final class ExamplePreview {
         for (ExampleFiles source : validation) {
             read(stream, source, 1, overlap, viewer);
         }
-        overlap.warning().ifPresent(tally::note);
+        overlap.warning().ifPresent(tally::warn);
         return tally.counts();
     }
 

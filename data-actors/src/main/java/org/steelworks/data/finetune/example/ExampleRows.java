@@ -170,7 +170,7 @@ public final class ExampleRows {
                         heldOut(validationFiles.get(i).source(), i),
                         example -> overlap.add(example.questionHash(), false));
             }
-            overlap.warning().ifPresent(tally::note);
+            overlap.warning().ifPresent(tally::warn);
             Role validation = chooseValidation();
             ExampleCounts counts = tally.counts();
             String unknownColumnError = DatasetRejectionRule.unknownColumnError(spec.fields(), counts.input());

@@ -1,5 +1,6 @@
 package org.steelworks.data.finetune.example;
 
+import org.steelworks.data.finetune.row.ValidationOverlap;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,10 +44,15 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
         boolean complete = true;
         try {
             List<ExampleFiles> sources = new ArrayList<>(ExampleFiles.train(spec));
+            int trainSources = sources.size();
             sources.addAll(ExampleFiles.validation(spec));
-            for (ExampleFiles files : sources) {
-                complete &= read(stream, files, tally, timeBudget.dividedBy(sources.size()), problem, onOpen);
+            ValidationOverlap overlap = new ValidationOverlap(sources.size() > trainSources);
+            for (int i = 0; i < sources.size(); i++) {
+                boolean isTrain = i < trainSources;
+                Consumer<RowOutcome.Used> onExample = example -> overlap.add(example.questionHash(), isTrain);
+                complete &= read(stream, sources.get(i), tally, timeBudget.dividedBy(sources.size()), problem, onOpen, onExample);
             }
+            overlap.warning().ifPresent(tally::warn);
         } catch (IOException e) {
             return new ExampleSurvey(tally.counts().input(), tally.counts().rows(), false, 0, e.getMessage());
         }
@@ -61,7 +67,8 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
             ExampleTally tally,
             Duration timeBudget,
             StringBuilder problem,
-            Consumer<Path> onOpen)
+            Consumer<Path> onOpen,
+            Consumer<RowOutcome.Used> onExample)
             throws IOException {
         long deadlineNs = System.nanoTime() + timeBudget.toNanos();
         AtomicLong rows = new AtomicLong();
@@ -70,7 +77,9 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
             for (Path path : files.paths()) {
                 onOpen.accept(path);
                 stream.forEach(new ExampleFiles(files.source(), List.of(path), List.of()), tally, (file, outcome) -> {
-                    if (outcome instanceof RowOutcome.Invalid row && problem.isEmpty()) {
+                    if (outcome instanceof RowOutcome.Used example) {
+                        onExample.accept(example);
+                    } else if (outcome instanceof RowOutcome.Invalid row && problem.isEmpty()) {
                         problem.append(InvalidRowsFile.describe(file, row));
                     }
                     if (rows.incrementAndGet() >= MIN_ROWS && System.nanoTime() - deadlineNs > 0) {

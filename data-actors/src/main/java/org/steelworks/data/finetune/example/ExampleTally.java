@@ -1,5 +1,7 @@
 package org.steelworks.data.finetune.example;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.steelworks.data.finetune.row.ChatMarkers;
@@ -16,6 +18,7 @@ final class ExampleTally {
     private final LengthHistogram lengths = new LengthHistogram();
     private final InputTally input = new InputTally();
     private final ChatMarkers.Tally markers = new ChatMarkers.Tally();
+    private final List<String> warnings = new ArrayList<>();
     private long rows;
     private long used;
 
@@ -47,6 +50,10 @@ final class ExampleTally {
         input.addNote(sentence);
     }
 
+    void warn(String sentence) {
+        warnings.add(sentence);
+    }
+
     void explainOmittedReasoning(String advice) {
         input.explainOmittedReasoning(advice);
     }
@@ -64,6 +71,6 @@ final class ExampleTally {
                 invalid,
                 notes,
                 new ExampleCounts.Lengths(lengths.quantile(0.5), lengths.quantile(0.95), lengths.maxLength()),
-                input.report().withNotes(markers.warning().stream().toList()));
+                input.report().withWarnings(warnings).withWarnings(markers.warning().stream().toList()));
     }
 }

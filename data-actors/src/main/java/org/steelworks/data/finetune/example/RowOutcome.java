@@ -51,7 +51,7 @@ sealed interface RowOutcome {
                     example.format(),
                     List.of(),
                     null,
-                    0,
+                    ExampleEncoder.questionHash(example.conversation()),
                     0,
                     List.of(),
                     row.uses((use, text) -> true),

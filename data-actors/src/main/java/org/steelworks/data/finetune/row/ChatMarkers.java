@@ -69,7 +69,7 @@ public final class ChatMarkers {
                     ? Optional.empty()
                     : Optional.of(String.format(
                             Locale.ROOT,
-                            "warning: %,d %s chat markers, such as %s. The chat template adds its own, so remove them"
+                            "%,d %s chat markers, such as %s. The chat template adds its own, so remove them"
                                     + " unless they are meant as content",
                             rows,
                             rows == 1 ? "row already has" : "rows already have",

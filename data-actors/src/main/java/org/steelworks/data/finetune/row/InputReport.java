@@ -1,5 +1,6 @@
 package org.steelworks.data.finetune.row;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,12 +17,13 @@ import java.util.stream.Stream;
  *
  * @param files the first files read, in order
  * @param moreFiles the number of files read but not listed
- * @param notes notes on files, or parts of files, that were skipped, and warnings about rows
+ * @param notes notes on files, or parts of files, that were skipped. Before release 0.5.0, also the warnings
+ * @param warnings the warnings about rows
  * @param fields the fields of the valid rows
  */
-public record InputReport(List<File> files, long moreFiles, List<String> notes, List<Field> fields) {
+public record InputReport(List<File> files, long moreFiles, List<String> notes, @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> warnings, List<Field> fields) {
     /** The empty report, for runs whose encoded data has no stored report. */
-    public static final InputReport NONE = new InputReport(List.of(), 0, List.of(), List.of());
+    public static final InputReport NONE = new InputReport(List.of(), 0, List.of(), List.of(), List.of());
 
     private static final Pattern CONTROL_CHARACTERS = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}\\p{Cs}]");
 
@@ -42,12 +44,13 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
     public InputReport {
         files = List.copyOf(files);
         notes = List.copyOf(notes);
+        warnings = warnings == null ? List.of() : List.copyOf(warnings);
         fields = List.copyOf(fields);
     }
 
-    public InputReport withNotes(List<String> more) {
+    public InputReport withWarnings(List<String> more) {
         return new InputReport(
-                files, moreFiles, Stream.concat(notes.stream(), more.stream()).toList(), fields);
+                files, moreFiles, notes, Stream.concat(warnings.stream(), more.stream()).toList(), fields);
     }
 
     /** Leaves out the unused fields that pass a test. */
@@ -56,6 +59,7 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
                 files,
                 moreFiles,
                 notes,
+                warnings,
                 fields.stream()
                         .filter(field -> field.use() != null || !names.test(field.name()))
                         .toList());
@@ -84,61 +88,65 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
                         new Field(field.source(), field.name(), found.get(0).use(), field.rows(), "", null));
             }
         }
-        return new InputReport(files, moreFiles, notes, corrected);
+        return new InputReport(files, moreFiles, notes, warnings, corrected);
     }
 
     /** The warnings about the fields that the chat template omits, under one name for all rows. */
     public List<String> omissionLines(String source) {
-        List<String> lines = new ArrayList<>();
+        List<ReportLine> lines = new ArrayList<>();
         addUnused(
                 source,
                 fields.stream().filter(field -> field.omission() != null).toList(),
                 lines);
-        return lines.stream().map(InputReport::escapeControlCharacters).toList();
+        return ReportLine.print(lines);
     }
 
     /** The report as lines without control characters. */
     public List<String> lines() {
-        List<String> lines = new ArrayList<>();
-        files.forEach(file -> lines.add("read " + file.path() + ": " + rows(file.rows())));
+        return ReportLine.print(report());
+    }
+
+    public List<ReportLine> report() {
+        List<ReportLine> lines = new ArrayList<>();
+        files.forEach(file -> lines.add(ReportLine.note("read " + file.path() + ": " + rows(file.rows()))));
         if (moreFiles > 0) {
-            lines.add(String.format(Locale.ROOT, "read %,d more files", moreFiles));
+            lines.add(ReportLine.note(String.format(Locale.ROOT, "read %,d more files", moreFiles)));
         }
-        lines.addAll(notes);
+        notes.forEach(note -> lines.add(ReportLine.note(note)));
+        warnings.forEach(warning -> lines.add(ReportLine.warning(warning)));
         Map<String, List<Field>> bySource =
                 fields.stream().collect(Collectors.groupingBy(Field::source, LinkedHashMap::new, Collectors.toList()));
         bySource.forEach((source, all) -> addFields(source, all, lines));
-        return lines.stream().map(InputReport::escapeControlCharacters).toList();
+        return lines;
     }
 
-    private static void addFields(String source, List<Field> fields, List<String> lines) {
-        lines.add(fields.stream()
+    private static void addFields(String source, List<Field> fields, List<ReportLine> lines) {
+        lines.add(ReportLine.note(fields.stream()
                 .filter(field -> field.use() != null && !isUnreadCall(field))
                 .map(field -> field.name() + " as " + field.use() + " (" + rows(field.rows()) + ")")
-                .collect(Collectors.joining(", ", source + ": used ", "")));
+                .collect(Collectors.joining(", ", source + ": used ", ""))));
         fields.stream()
                 .filter(InputReport::isUnreadCall)
-                .forEach(field -> lines.add("warning: " + source + ": " + field.name()
+                .forEach(field -> lines.add(ReportLine.warning(source + ": " + field.name()
                         + " has a <tool_call> that stays text in "
                         + rows(field.rows()) + ", and may not be in the model's format of tool calls. In the first, "
-                        + field.example() + ". Define each tool in tools, and write its calls in tool_calls"));
+                        + field.example() + ". Define each tool in tools, and write its calls in tool_calls")));
         addUnused(source, fields, lines);
     }
 
-    private static void addUnused(String source, List<Field> fields, List<String> lines) {
+    private static void addUnused(String source, List<Field> fields, List<ReportLine> lines) {
         Map<String, List<Field>> byAdvice = fields.stream()
                 .filter(field -> field.use() == null)
                 .collect(Collectors.groupingBy(
                         field -> field.omission() == null ? "data.fields maps a field to a role" : field.omission(),
                         LinkedHashMap::new,
                         Collectors.toList()));
-        byAdvice.forEach((advice, unused) -> {
-            lines.add(unused.stream()
-                    .map(Field::name)
-                    .collect(Collectors.joining(", ", "warning: " + source + ": not used: ", ". " + advice)));
-            unused.forEach(field -> lines.add(
-                    "  " + field.name() + ": " + rows(field.rows()) + ", such as \"" + field.example() + "\""));
-        });
+        byAdvice.forEach((advice, unused) -> lines.add(new ReportLine(
+                true,
+                unused.stream().map(Field::name).collect(Collectors.joining(", ", source + ": not used: ", ". " + advice)),
+                unused.stream()
+                        .map(field -> field.name() + ": " + rows(field.rows()) + ", such as \"" + field.example() + "\"")
+                        .toList())));
     }
 
     private static boolean isUnreadCall(Field field) {

@@ -107,6 +107,6 @@ public final class InputTally {
                 count.rows,
                 count.example,
                 omission(key.omittedAs()))));
-        return new InputReport(fileReports, moreFiles, List.copyOf(notes), fieldReports);
+        return new InputReport(fileReports, moreFiles, List.copyOf(notes), List.of(), fieldReports);
     }
 }

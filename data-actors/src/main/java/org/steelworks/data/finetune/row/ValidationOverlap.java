@@ -32,7 +32,7 @@ public final class ValidationOverlap {
                 ? Optional.empty()
                 : Optional.of(String.format(
                         Locale.ROOT,
-                        "warning: %,d of %,d validation rows start with a question that is also trained on, so validation"
+                        "%,d of %,d validation rows start with a question that is also trained on, so validation"
                                 + " scores may look too good. Remove them from one of the two sets",
                         shared,
                         validation.length));

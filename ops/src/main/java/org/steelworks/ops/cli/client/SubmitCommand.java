@@ -245,6 +245,7 @@ public final class SubmitCommand implements Callable<Integer> {
                 .getErr()
                 .println("Job " + id + " " + state + " at " + position(finalStatus) + ", files in "
                         + finalStatus.path("dir").asText());
+        JobWarnings.printEvents(client, finalStatus, spec.commandLine().getErr());
         JobWarnings.print(client, finalStatus, spec.commandLine().getErr());
         return 0;
     }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.recipe;
 
+import org.steelworks.data.finetune.row.ReportLine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -159,7 +160,7 @@ public final class PlanCommand implements Callable<Integer> {
         } else {
             PlanText.print(spec.commandLine().getOut(), plan, epochs.lines());
         }
-        epochs.warnings().forEach(spec.commandLine().getErr()::println);
+        ReportLine.print(epochs.warnings()).forEach(spec.commandLine().getErr()::println);
         RecipeWarnings.printEndTokenWarning(resolved, spec.commandLine().getErr());
         RecipeWarnings.print(
                 resolved,

@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.recipe;
 
+import org.steelworks.data.finetune.row.ReportLine;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.core.recipe.Recipe;
@@ -23,7 +24,7 @@ public final class RecipeEpochs {
                     && run.model().init() != null;
             SourceEpochs epochs = of(recipe, needsTokenization ? Workload.of(run) : Workload.full(run));
             epochs.lines().forEach(line -> lines.add(run.kind().isFineTuning() ? "about " + line : line));
-            lines.addAll(epochs.warnings());
+            lines.addAll(ReportLine.print(epochs.warnings()));
         }
         for (int i = 0; i < recipe.stages().size(); i++) {
             for (String line : ofJob(recipe.stages().get(i))) {

@@ -57,6 +57,7 @@ final class ConsoleProgress implements JobFollower.Listener {
             "failed");
 
     private final StatusLine status;
+    private final String announced;
     /** The sparkline's values: those of the run's leading metric. */
     private final List<Double> curve = new ArrayList<>();
 
@@ -70,8 +71,10 @@ final class ConsoleProgress implements JobFollower.Listener {
     private boolean hadEvents;
     private boolean laterJob;
 
-    ConsoleProgress(StatusLine status) {
+    /** @param announced the warnings that the command has printed already. The run's events may repeat them */
+    ConsoleProgress(StatusLine status, String announced) {
         this.status = status;
+        this.announced = announced;
     }
 
     /** Prepares for the run's next job, which replays the history and announces its workers and examples again. */
@@ -163,7 +166,7 @@ final class ConsoleProgress implements JobFollower.Listener {
 
     private void printWarning(JsonNode event) {
         Reason warning = ReasonJson.read(event);
-        if (shownWarnings.add(warning.code() + warning.literal()) || !laterJob) {
+        if ((shownWarnings.add(warning.code() + warning.literal()) || !laterJob) && !announced.contains(warning.english())) {
             status.println("warning: " + warning.english());
         }
     }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.train;
 
+import java.io.StringWriter;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -171,6 +172,7 @@ public final class LocalTraining {
                 recipe.training(),
                 Math.min(slots, recipe.training().train().leaves()),
                 command.commandLine().getErr());
+        StringWriter announced = new StringWriter();
         if (containsRun(folder)) {
             RepeatedSteps.of(
                             folder,
@@ -183,7 +185,8 @@ public final class LocalTraining {
             RecipeWarnings.print(
                     recipe,
                     RecipeWarnings.localCpus(recipe, slots, 1),
-                    command.commandLine().getErr());
+                    new PrintWriter(announced));
+            announced.toString().lines().forEach(command.commandLine().getErr()::println);
             if (!recipe.spec().kind().isFineTuning()) {
                 // A fine-tuning run reports its epoch count later, once its examples are tokenized.
                 RecipeEpochs.ofJob(recipe).forEach(command.commandLine().getErr()::println);
@@ -201,7 +204,7 @@ public final class LocalTraining {
                 StatusLine status = Invocation.of(command).status();
                 ConsoleTracker tracker = new ConsoleTracker(node.trackers(), recipe, folder, status)) {
             command.commandLine().getErr().println("Dashboard " + node.url() + ", token in " + node.tokenFile());
-            ConsoleProgress progress = new ConsoleProgress(status);
+            ConsoleProgress progress = new ConsoleProgress(status, announced.toString());
             ConsoleJobs jobs = new ConsoleJobs(node, name, folder, slots, existingThreads, progress, status);
             JobView finalStatus =
                     timing.isPresent() ? timing.get().train(node, recipe, jobs) : jobs.run(recipe, progress);

@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.data;
 
+import org.steelworks.data.finetune.row.ReportLine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -104,7 +105,7 @@ class DataShowCommandTest {
 
         assertThat(List.of(
                         CliRun.of("data", "show", file).out(),
-                        TuningRun.examples(TuningRun.prepare(parsedRecipe.training(), run), run),
+                        ReportLine.print(TuningRun.examples(TuningRun.prepare(parsedRecipe.training(), run), run)).toString(),
                         submitted.path("lines").toString()))
                 .allSatisfy(report -> assertThat(report)
                         .contains("rows.jsonl: 1 row", "question as prompt", "not used: hint", "hint: 1 row, such as"));

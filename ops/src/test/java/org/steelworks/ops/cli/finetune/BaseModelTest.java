@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.finetune;
 
+import org.steelworks.data.finetune.row.ReportLine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -147,7 +148,7 @@ class BaseModelTest {
         Recipe lora = readRecipe("sft", "lora.rank=2");
         Path run = Files.createDirectory(folder.resolve("run"));
 
-        assertThat(List.of(warnings(lora), TuningRun.examples(TuningRun.prepare(lora.training(), run), run)))
+        assertThat(List.of(warnings(lora), ReportLine.print(TuningRun.examples(TuningRun.prepare(lora.training(), run), run)).toString()))
                 .allSatisfy(output ->
                         assertThat(output).contains("warning: ", "end token <|im_end|>", "data.template to plain"));
         assertThat(warnings(readRecipe("sft"))).isEmpty();

@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.finetune;
 
+import org.steelworks.data.finetune.row.ReportLine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.steelworks.ops.cli.EndingModel.END_OF_TEXT;
 import static org.steelworks.ops.cli.EndingModel.IM_END;
@@ -146,7 +147,7 @@ class TeacherEndsTest {
         RunSpec.Training spec = prepare(method, weight);
 
         assertThat(move(spec)).isEqualTo(Optional.of(TO_END_OF_TEXT).filter(unused -> isReplaced));
-        assertThat(TuningRun.examples(spec, run).contains("cannot learn the end token <|im_end|>"))
+        assertThat(ReportLine.print(TuningRun.examples(spec, run)).toString().contains("cannot learn the end token <|im_end|>"))
                 .isEqualTo(warns);
     }
 

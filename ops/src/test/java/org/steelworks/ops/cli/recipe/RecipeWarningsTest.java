@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.recipe;
 
+import org.steelworks.data.finetune.row.ReportLine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -138,7 +139,7 @@ class RecipeWarningsTest {
                 read("data.packing=apart", "train.schedule.warmup_steps=10").training();
         Path run = Files.createDirectories(folder.resolve("run"));
 
-        assertThat(TuningRun.examples(TuningRun.prepare(spec, run), run))
+        assertThat(ReportLine.print(TuningRun.examples(TuningRun.prepare(spec, run), run)).toString())
                 .contains("warning: train.schedule.warmup_steps");
     }
 

@@ -25,7 +25,7 @@ class ConsoleProgressTest {
         PrintWriter writer = new PrintWriter(output);
         AtomicLong nowNs = new AtomicLong();
         Streams streams = new Streams(InputStream.nullInputStream(), writer, writer, false);
-        ConsoleProgress progress = new ConsoleProgress(new StatusLine(streams, false, nowNs::get));
+        ConsoleProgress progress = new ConsoleProgress(new StatusLine(streams, false, nowNs::get), "");
 
         progress.state(job(JobState.STARTING, 0));
         nowNs.set(60_000_000_000L);
@@ -46,7 +46,7 @@ class ConsoleProgressTest {
         PrintWriter writer = new PrintWriter(output);
         AtomicLong nowNs = new AtomicLong();
         Streams streams = new Streams(InputStream.nullInputStream(), writer, writer, false);
-        ConsoleProgress progress = new ConsoleProgress(new StatusLine(streams, false, nowNs::get));
+        ConsoleProgress progress = new ConsoleProgress(new StatusLine(streams, false, nowNs::get), "");
         progress.state(job(JobState.RUNNING, 12));
 
         for (int step = 1; step <= 2; step++) {
@@ -63,7 +63,7 @@ class ConsoleProgressTest {
         StringWriter output = new StringWriter();
         PrintWriter writer = new PrintWriter(output);
         Streams streams = new Streams(InputStream.nullInputStream(), writer, writer, false);
-        ConsoleProgress progress = new ConsoleProgress(new StatusLine(streams, false, () -> 0));
+        ConsoleProgress progress = new ConsoleProgress(new StatusLine(streams, false, () -> 0), "");
 
         for (String reward : List.of("0.000", "0.500")) {
             progress.beginJob();
@@ -73,6 +73,21 @@ class ConsoleProgressTest {
         }
 
         assertThat(output.toString()).containsOnlyOnce("warning: there was no reward signal");
+    }
+
+    @Test
+    void shouldNotRepeatAWarningThatTheCommandHasPrinted() {
+        StringWriter output = new StringWriter();
+        PrintWriter writer = new PrintWriter(output);
+        Streams streams = new Streams(InputStream.nullInputStream(), writer, writer, false);
+        ConsoleProgress progress =
+                new ConsoleProgress(new StatusLine(streams, false, () -> 0), "warning: a.yaml:3: model.config: odd. Fix it [STEEL-1]");
+
+        for (String text : List.of("model.config: odd. Fix it", "a shard is skipped")) {
+            progress.event(JsonNodeFactory.instance.objectNode().put("type", "warning").put("reason", text));
+        }
+
+        assertThat(output.toString().lines()).containsExactly("warning: a shard is skipped");
     }
 
     private static JobView job(JobState state, long steps) {

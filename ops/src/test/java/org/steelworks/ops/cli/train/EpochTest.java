@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.train;
 
+import org.steelworks.data.finetune.row.ReportLine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -95,7 +96,7 @@ class EpochTest {
 
         assertThat(blockOrder(spec, 0)).filteredOn(block -> block >= 36).hasSize(20);
         assertThat(List.of(
-                        TuningRun.examples(spec, run),
+                        ReportLine.print(TuningRun.examples(spec, run)).toString(),
                         plan.out() + plan.err(),
                         RecipeEpochs.ofJob(recipe).toString()))
                 .allSatisfy(output -> assertThat(output)
@@ -175,7 +176,7 @@ class EpochTest {
                     .containsExactlyInAnyOrderElementsOf(
                             LongStream.range(0, spec.train().steps()).boxed().toList());
         }
-        assertThat(TuningRun.examples(spec, run))
+        assertThat(ReportLine.print(TuningRun.examples(spec, run)).toString())
                 .contains("1.00 passes through")
                 .doesNotContain("repeated");
     }

@@ -302,11 +302,13 @@ public final class EvalJob extends ProcessPoolJob {
         String scores = EvalScores.read(request.dir()).entrySet().stream()
                         .limit(3)
                         .map(task -> task.getKey() + " " + metrics(task.getValue()))
-                        .collect(Collectors.joining("; "))
-                + EvalTrust.storedWarning(
-                                EvalScores.file(request.dir()).stream().toList())
-                        .map(warning -> "; " + warning)
-                        .orElse("");
+                        .collect(Collectors.joining("; "));
+        Optional<String> doubt = EvalTrust.storedWarning(EvalScores.file(request.dir()).stream().toList());
+        if (doubt.isPresent()) {
+            // The event's type replaces the prefix for consoles.
+            emit("warning", "", doubt.get().replaceFirst("^warning: ", ""));
+            scores += "; " + doubt.get();
+        }
         earlierSamples +=
                 metadata.samples().values().stream().mapToLong(Long::longValue).sum();
         targets.done();

@@ -59,7 +59,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
 
     private record NodeEventReceived(ProgressListener.NodeEvent news) implements Message {}
 
-    private record Notice(Reason reason) implements Message {}
+    private record Notice(String type, Reason reason) implements Message {}
 
     private record Ended(PrepareReport report, Throwable failure) implements Message {}
 
@@ -205,7 +205,12 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
 
             @Override
             public void notice(Reason reason) {
-                self.tell(new Notice(reason));
+                self.tell(new Notice("planned", reason));
+            }
+
+            @Override
+            public void warning(Reason reason) {
+                self.tell(new Notice("warning", reason));
             }
 
             @Override
@@ -247,7 +252,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
     }
 
     private Behavior<Message> onNotice(Notice notice) {
-        emit("planned", "", notice.reason());
+        emit(notice.type(), "", notice.reason());
         return this;
     }
 

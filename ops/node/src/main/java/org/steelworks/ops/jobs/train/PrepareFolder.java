@@ -1,5 +1,7 @@
 package org.steelworks.ops.jobs.train;
 
+import java.util.ArrayList;
+import org.steelworks.data.finetune.row.ReportLine;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -46,14 +48,14 @@ record PrepareFolder(
     /**
      * The prepared run.
      *
-     * @param examplesSummary a summary of the examples if they were just tokenized, otherwise empty
+     * @param report the warnings about a new fork, and a summary of the examples if they were just tokenized
      * @param inputChanges a warning for each input that has changed since the run began
      * @param quantization a warning about the quantized starting model, or {@link Reason#NONE}
      */
     record Prepared(
             RunSpec.Training spec,
             Arithmetic arithmetic,
-            String examplesSummary,
+            List<ReportLine> report,
             List<String> inputChanges,
             Reason quantization) {}
 
@@ -82,7 +84,8 @@ record PrepareFolder(
         if (firstLaunch && referenceScores == null && EarlierAttempt.discardIfOutdated(recipe, dir, restricted)) {
             fetchInputs(progress);
         }
-        RunOrigin.prepare(recipe, dir, confined, new JobReplay(job, progress));
+        JobReplay origin = new JobReplay(job, progress);
+        RunOrigin.prepare(recipe, dir, confined, origin);
         boolean wasEncoded = TuningRun.isPrepared(dir);
         List<String> inputChanges = wasEncoded || RunInputCopies.hasStarted(dir)
                 ? RunInputs.accept(recipe.resolvedYaml(), dir, restricted)
@@ -94,10 +97,14 @@ record PrepareFolder(
                 newest,
                 new EncodingProgress(recipe.training(), progress),
                 referenceScores);
+        List<ReportLine> report = new ArrayList<>(origin.warnings());
+        if (!wasEncoded) {
+            report.addAll(TuningRun.examples(spec, dir));
+        }
         return new Prepared(
                 spec,
                 TuningRun.firstArithmetic(spec, dir),
-                wasEncoded ? "" : TuningRun.examples(spec, dir),
+                report,
                 inputChanges,
                 QuantizationCheck.warning(spec, dir));
     }

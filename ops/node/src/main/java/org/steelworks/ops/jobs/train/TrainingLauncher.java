@@ -1,5 +1,6 @@
 package org.steelworks.ops.jobs.train;
 
+import org.steelworks.data.finetune.row.ReportLine;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -145,8 +146,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private RunCommand.ChangeData pendingChange;
     /** The shards being opened if that change is an addition, otherwise null. */
     private ShardRequest.Added pendingAddition;
-    /** A summary of newly tokenized examples, which is logged once. */
-    private String examplesSummary = "";
+    /** The report on a new fork and on newly tokenized examples, which is logged once. */
+    private List<ReportLine> report = List.of();
     /** The warnings about changed inputs, which become events once the run's files exist. */
     private List<String> inputChanges = List.of();
     /** The warning about the quantized starting model, which likewise becomes an event. */
@@ -435,7 +436,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         spec = prepared.run().spec();
         firstArithmetic = prepared.run().arithmetic();
         storedRecord = prepared.storedRecord();
-        examplesSummary = prepared.run().examplesSummary();
+        report = prepared.run().report();
         inputChanges = prepared.run().inputChanges();
         quantizationWarning = prepared.run().quantization();
         ActorRef<RunFeeder.Report> reports = getContext().messageAdapter(RunFeeder.Report.class, FeederReport::new);
@@ -569,7 +570,6 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         spec = opened.identity().spec();
         dataState = opened.dataState();
         feed.dataState(dataState);
-        dataState.notes().forEach(note -> getContext().getLog().info("run {}: {}", request.job(), note));
         RunId run = run();
         RunFolder folder =
                 dataState.folder(run, request.dir(), opened.identity().recipe(), request.fence());
@@ -577,12 +577,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 .withNewChapter(newChapter)
                 .withExclusions(excludesFaulty)
                 .withPurpose(request.repair() ? RunAssignment.Purpose.REPAIR : RunAssignment.Purpose.TRAIN);
-        RunLog log = new RunLog(request.dir(), node.clock());
-        Consumer<RunObservation> listeners = log.andThen(node.watcher()).andThen(mirror);
-        opened.identity()
-                .warnings()
-                .forEach(warning -> log.accept(new RunObservation.JobNotice(
-                        run, node.clock().instant(), "warning", "", Reason.plain(warning))));
+        Consumer<RunObservation> listeners = new RunLog(request.dir(), node.clock()).andThen(node.watcher()).andThen(mirror);
         files = new RunFiles(
                 folder,
                 dataState.shardSetup(feed.source().node(), feed.source().repaired()),
@@ -631,7 +626,10 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         long checkRate = TrainingSettings.shardCheckRate(
                 getContext().getSystem().settings().config());
         getContext().spawn(ShardScrubber.create(files, feeder, dataState.sampleBytes(), checkRate), "shard-scrubber");
-        examplesSummary.lines().forEach(line -> files.event(RunNotice.of(RunNotice.Type.EXAMPLES, 0, "", -1, line)));
+        report.forEach(line -> files.event(RunNotice.of(
+                line.isWarning() ? RunNotice.Type.WARNING : RunNotice.Type.EXAMPLES, 0, "", -1, line.sentence())));
+        Stream.concat(opened.identity().warnings().stream(), dataState.notes().stream())
+                .forEach(warning -> files.event(RunNotice.of(RunNotice.Type.WARNING, 0, "", -1, warning)));
         Stream.of(SettingsRule.checkTemperature(spec, firstArithmetic), quantizationWarning)
                 .filter(warning -> !warning.isEmpty())
                 .forEach(warning -> files.event(RunNotice.of(RunNotice.Type.WARNING, 0, "", -1, warning)));

@@ -11,7 +11,7 @@ public enum EventTone implements Keyed {
     CALM;
 
     /** Warnings that belong to every change of workers, and to every stop. */
-    private static final Set<String> ROUTINE_WARNINGS = Set.of("waiting", "stopping", "stopped", "passed_over");
+    private static final Set<String> ROUTINE_WARNINGS = Set.of("waiting", "stopped", "passed_over");
 
     /** Good news that ends a failure. */
     private static final Set<String> RECOVERIES = Set.of("recovered", "repaired", "restored", "mirror_recovered");
@@ -50,7 +50,8 @@ public enum EventTone implements Keyed {
                     "passed_over",
                     "unit_moved",
                     "text_dropped",
-                    "stopping",
+                    "input_changed",
+                    "kernels",
                     "stopped" -> BUSY;
             case "recovered",
                     "audited",

@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.dashboard;
 
+import org.steelworks.ops.node.status.EventTone;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -23,6 +24,12 @@ class RunEventsTest {
 
     private static String line(long timeMs, String type, String reason) {
         return "{\"time\":" + timeMs + ",\"type\":\"" + type + "\",\"reason\":\"" + reason + "\"}\n";
+    }
+
+    @Test
+    void shouldListWarningsApartFromRoutineEvents() {
+        assertThat(List.of("warning", "input_changed", "kernels", "text_dropped")).allMatch(EventTone::isNotable);
+        assertThat(List.of("examples", "planned", "stopping")).map(EventTone::of).containsOnly(EventTone.CALM);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package org.steelworks.ops.run.data;
 
+import org.steelworks.data.finetune.row.ReportLine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -66,12 +67,12 @@ public record SourceEpochs(List<Passes> sources) {
     }
 
     /** A warning for each source that is repeated far more than the others. */
-    public List<String> warnings() {
+    public List<ReportLine> warnings() {
         long samples = sources.stream().mapToLong(Passes::samples).sum();
         double totalSamplesDrawn = sources.stream()
                 .mapToDouble(source -> source.passes() * source.samples())
                 .sum();
-        List<String> warnings = new ArrayList<>();
+        List<ReportLine> warnings = new ArrayList<>();
         for (Passes source : sources) {
             if (source.passes() < WARN_MIN_EPOCHS || source.samples() == samples) {
                 continue;
@@ -79,10 +80,10 @@ public record SourceEpochs(List<Passes> sources) {
             double otherSourcesEpochs =
                     (totalSamplesDrawn - source.passes() * source.samples()) / (samples - source.samples());
             if (source.passes() >= WARN_MIN_RATIO * otherSourcesEpochs) {
-                warnings.add("warning: data.train: " + InputReport.escapeControlCharacters(source.path())
+                warnings.add(ReportLine.warning("data.train: " + InputReport.escapeControlCharacters(source.path())
                         + " is repeated far more than the other sources (" + formatEpochs(source.passes())
                         + " passes against " + formatEpochs(otherSourcesEpochs)
-                        + "), so the model may memorize it. Lower its weight, which sets its share of the samples");
+                        + "), so the model may memorize it. Lower its weight, which sets its share of the samples"));
             }
         }
         return warnings;

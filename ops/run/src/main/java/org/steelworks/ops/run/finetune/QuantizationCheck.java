@@ -1,5 +1,6 @@
 package org.steelworks.ops.run.finetune;
 
+import org.steelworks.core.reason.ReasonCode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -46,11 +47,12 @@ public final class QuantizationCheck {
     /** The first weights of each matrix stand for all of them. */
     private static final int SAMPLED_WEIGHTS = 1 << 14;
 
-    private static final Logger LOG = LoggerFactory.getLogger(QuantizationCheck.class);
-
     private QuantizationCheck() {}
 
-    /** Returns the warning for a prepared run, or {@link Reason#NONE}. A run that has begun is not checked again. */
+    /**
+     * Returns the warning for a prepared run, or {@link Reason#NONE}. A measurement that is skipped is a warning too. A run
+     * that has begun is not checked again.
+     */
     public static Reason warning(RunSpec.Training run, Path dir) {
         if (!run.model().spec().hasNf4Base() || run.fork() != null || RunInputCopies.hasStarted(dir)) {
             return Reason.NONE;
@@ -62,21 +64,18 @@ public final class QuantizationCheck {
                                 MachineFacts.read().memoryBytes(),
                                 Runtime.getRuntime().maxMemory())
                         / 2) {
-            LOG.info("{}: the cost of quantizing is not measured, because this machine has too little memory", dir);
-            return Reason.NONE;
+            return ReasonCode.QUANTIZING_UNMEASURED.of(ReasonCode.QUANTIZING_LACKS_MEMORY.of());
         }
         try {
             int[] row = ProbeRow.read(run, (int)
                     Math.max(MIN_TOKENS, Math.min(MAX_TOKENS, MAX_TOKENS_TIMES_PARAMETERS / table.elements())));
             if (row.length == 0) {
-                LOG.info("{}: the cost of quantizing is not measured, because this machine lacks the data", dir);
-                return Reason.NONE;
+                return ReasonCode.QUANTIZING_UNMEASURED.of(ReasonCode.QUANTIZING_LACKS_DATA.of());
             }
             return measure(run, MicroBatch.ofRows(row, 1));
         } catch (IOException | IllegalArgumentException | UncheckedIOException e) {
             // The run reads the same files, and reports what is wrong with them.
-            LOG.info("{}: the cost of quantizing is not measured: {}", dir, e.getMessage());
-            return Reason.NONE;
+            return ReasonCode.QUANTIZING_UNMEASURED.of(String.valueOf(e.getMessage()));
         }
     }
 

@@ -1,5 +1,7 @@
 package org.steelworks.ops.run.finetune;
 
+import java.util.ArrayList;
+import org.steelworks.data.finetune.row.ReportLine;
 import static org.steelworks.core.json.Mappers.JSON;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -192,37 +194,34 @@ public final class TuningRun {
      * Summarizes a prepared run's examples: a line of counts, then lines about files and fields. Empty unless the run
      * is fine-tuning.
      */
-    public static String examples(RunSpec.Training spec, Path dir) throws IOException {
+    public static List<ReportLine> examples(RunSpec.Training spec, Path dir) throws IOException {
         if (!spec.kind().isFineTuning()) {
-            return "";
+            return List.of();
         }
         ExampleCounts counts = preparation(dir).rows().examples();
         SourceEpochs passes = passes(spec, dir);
-        List<String> details = Stream.of(counts.input().lines(), passes.lines(), passes.warnings())
-                .flatMap(List::stream)
-                .toList();
-        return String.join("; ", counts.lines()) + warmupWarning(spec) + "\n"
-                + UntrainedEos.warning(spec, dir)
-                        .map(warning -> formatWarning(warning) + "\n")
-                        .orElse("") + String.join("\n", details);
+        List<ReportLine> report = new ArrayList<>(List.of(ReportLine.note(String.join("; ", counts.lines()))));
+        counts.invalidRowsWarning().ifPresent(report::add);
+        Stream.concat(warmupWarning(spec).stream(), UntrainedEos.warning(spec, dir).stream())
+                .forEach(warning -> report.add(ReportLine.warning(warning.text())));
+        report.addAll(counts.input().report());
+        passes.lines().forEach(line -> report.add(ReportLine.note(line)));
+        report.addAll(passes.warnings());
+        return report;
     }
 
     /**
      * Warns if packing or dropped examples made the run shorter than its warm-up, which the raw row count did not show.
      */
-    private static String warmupWarning(RunSpec.Training spec) throws IOException {
+    private static Optional<SettingsRule.Warning> warmupWarning(RunSpec.Training spec) throws IOException {
         Optional<SettingsRule.Warning> warning =
                 SettingsRule.warmup(spec.train(), spec.train().steps());
         if (warning.isEmpty()
                 || ExampleCount.stepsBelow(spec, spec.train().schedule().warmupSteps())
                         .isPresent()) {
-            return "";
+            return Optional.empty();
         }
-        return "; " + formatWarning(warning.get());
-    }
-
-    private static String formatWarning(SettingsRule.Warning warning) {
-        return "warning: " + warning.text();
+        return warning;
     }
 
     private static void encodeRows(

@@ -239,7 +239,7 @@ final class ForkFolder {
             file.fork(ledgerEntry, fingerprint);
         }
         listener.note(ledgerEntry.describe());
-        ForkChanges.warnings(parent, recipe).forEach(warning -> listener.note("warning: " + warning));
+        ForkChanges.warnings(parent, recipe).forEach(listener::warn);
     }
 
     /** The fork keeps the teachers of the steps that it inherits, because a replay needs them. */
@@ -268,7 +268,7 @@ final class ForkFolder {
         TeacherTokens.check(
                         spec,
                         RunTokenizer.candidateFolders(parent.dir()).stream().findFirst())
-                .forEach(warning -> listener.note("warning: " + warning.text()));
+                .forEach(warning -> listener.warn(warning.text()));
         teacher.store(fork.step() + 1);
         ModelTrust.inheritFromTeacher(spec.teacherPath().get(), dir);
     }

@@ -1,5 +1,8 @@
 package org.steelworks.ops.run.history;
 
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.List;
+import org.steelworks.data.finetune.row.ReportLine;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -10,6 +13,7 @@ import org.steelworks.ops.run.replay.Replay;
 public final class JobReplay implements Replay.Listener {
     private final JobId job;
     private final TaskProgress progress;
+    private final List<ReportLine> warnings = new CopyOnWriteArrayList<>();
     private long percent = -1;
     private Reason reason = Reason.NONE;
 
@@ -21,6 +25,16 @@ public final class JobReplay implements Replay.Listener {
     @Override
     public void note(String sentence) {
         progress.note("job " + job + ": " + sentence);
+    }
+
+    @Override
+    public void warn(String sentence) {
+        warnings.add(ReportLine.warning(sentence));
+    }
+
+    /** The warnings so far, which belong into the job's events. */
+    public List<ReportLine> warnings() {
+        return List.copyOf(warnings);
     }
 
     @Override

@@ -40,6 +40,10 @@ public final class Replay implements AutoCloseable {
         /** Receives a remark that is needed to interpret the result. */
         void note(String message);
 
+        default void warn(String message) {
+            note("warning: " + message);
+        }
+
         /** Reports that {@code done} of {@code total} steps are computed. */
         void onProgress(long done, long total);
     }
