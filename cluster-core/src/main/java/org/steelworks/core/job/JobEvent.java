@@ -1,6 +1,7 @@
 package org.steelworks.core.job;
 
 import java.util.List;
+import org.steelworks.core.alert.Acknowledgement;
 import org.steelworks.core.device.DeviceEvent;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.Trust;
@@ -42,6 +43,10 @@ public sealed interface JobEvent {
      * @param report absent if the event adds nothing to the last one
      */
     record Recovered(long fence, long atMs, List<JobRecord> jobs, JournalMark mark, long restoredMs, Recovery report)
+            implements JobEvent {}
+
+    /** Alerts were acknowledged, or their acknowledgements have ended. Witnesses do not keep them. */
+    record Acknowledged(long fence, long atMs, List<Acknowledgement> added, List<Acknowledgement> ended)
             implements JobEvent {}
 
     /** Written if jobs have run for a while without another event, so that downtime does not count as usage. */

@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.steelworks.core.alert.Acknowledgement;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.job.JobScheduler.Change;
@@ -125,10 +126,12 @@ final class JobRequests {
     /** Answers a request. A change is applied if the journal is ready, and refused otherwise. */
     private void handle(Command command) {
         if (command instanceof Change change) {
-            if (journal.ready()) {
-                process(change);
-            } else {
+            if (!journal.ready()) {
                 change.replyTo().tell(journal.refusal());
+            } else if (change instanceof JobScheduler.Acknowledge request) {
+                acknowledge(request);
+            } else {
+                process(change);
             }
         } else if (command instanceof JobScheduler.Get get) {
             get.replyTo().tell(table == null ? journal.refusal() : lookUp(get.job()));
@@ -146,6 +149,17 @@ final class JobRequests {
             folders.add(add, request -> changeData(add.job(), request));
         } else if (command instanceof JobScheduler.MixData mix) {
             changeData(mix.job(), new RunCommand.MixData(mix.weights(), mix.replyTo()));
+        }
+    }
+
+    private void acknowledge(JobScheduler.Acknowledge request) {
+        Runnable confirm = () -> request.replyTo().tell(new JobAnswer.Acceptable());
+        List<Acknowledgement> before = table.acknowledgements();
+        if (Acknowledgement.change(before, request.added(), request.ended()).equals(before)) {
+            confirm.run();
+        } else {
+            JobEvent event = new JobEvent.Acknowledged(table.fence(), clock.millis(), request.added(), request.ended());
+            journal.write(new JournalLink.Write(List.of(event), confirm, request));
         }
     }
 

@@ -17,6 +17,7 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 import org.apache.pekko.cluster.typed.ClusterSingleton;
 import org.apache.pekko.cluster.typed.ClusterSingletonSettings;
 import org.apache.pekko.cluster.typed.SingletonActor;
+import org.steelworks.core.alert.Acknowledgement;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.SlotCensus;
 import org.steelworks.core.id.JobId;
@@ -222,6 +223,10 @@ public final class JobScheduler {
      * {@link JobAnswer.Acceptable}, or refused with {@code NOT_FOUND} if there was nothing to lift.
      */
     public record Readmit(String worker, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
+
+    /** Add and end acknowledgements of alerts. Answered with {@link JobAnswer.Acceptable}. */
+    public record Acknowledge(List<Acknowledgement> added, List<Acknowledgement> ended, ActorRef<JobAnswer> replyTo)
+            implements Change, JobMessage {}
 
     /** Get one job. */
     public record Get(JobId job, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}

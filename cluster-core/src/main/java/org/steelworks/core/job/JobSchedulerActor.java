@@ -368,7 +368,8 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                             settings.database().redactedUrl(),
                             journal.latencyMs(),
                             table == null ? null : table.recovery(),
-                            recovery.problems()))));
+                            recovery.problems()),
+                    serving ? table.acknowledgements() : null)));
         }
     }
 
@@ -573,6 +574,13 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     // ---- requests
 
     private Behavior<Command> onChange(Change change) {
+        if (suspending && change instanceof JobScheduler.Acknowledge request) {
+            // Alerts vanish while the runs are suspended. That must not end their acknowledgements.
+            request.replyTo()
+                    .tell(new JobAnswer.Refused(
+                            JobAnswer.Cause.UNAVAILABLE, "the scheduler's node is shutting down", "Try again later"));
+            return this;
+        }
         requests.change(change);
         return reconcile();
     }

@@ -17,6 +17,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.steelworks.core.alert.Acknowledgement;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceRecord;
 import org.steelworks.core.device.Trust;
@@ -64,6 +65,7 @@ final class JobTable {
     private long devicesVersion;
     private long restoredMs;
     private Recovery recovery;
+    private List<Acknowledgement> acknowledgements = List.of();
     private String schedulerName = "";
     private boolean expectsAlive;
     private long fence;
@@ -107,6 +109,10 @@ final class JobTable {
     /** The last time that the journal had gone back, or null. */
     Recovery recovery() {
         return recovery;
+    }
+
+    List<Acknowledgement> acknowledgements() {
+        return acknowledgements;
     }
 
     /** The version of each job's record by its id, including deleted jobs. */
@@ -245,6 +251,10 @@ final class JobTable {
         mark = mark.advance(event.atMs());
         if (event instanceof JobEvent.Recovered recovered) {
             applyRecovery(recovered);
+            return this;
+        }
+        if (event instanceof JobEvent.Acknowledged change) {
+            acknowledgements = Acknowledgement.change(acknowledgements, change.added(), change.ended());
             return this;
         }
         if (event instanceof JobEvent.Submitted || (!event.job().isEmpty() && find(new JobId(event.job())) != null)) {
@@ -470,7 +480,8 @@ final class JobTable {
                 devicesVersion,
                 devices.stored(),
                 last,
-                event);
+                event,
+                acknowledgements);
     }
 
     static JobTable of(TableSnapshot snapshot) {
@@ -484,6 +495,7 @@ final class JobTable {
         table.mark = snapshot.mark();
         table.restoredMs = snapshot.restoredMs();
         table.recovery = snapshot.recovery();
+        table.acknowledgements = snapshot.acknowledgements();
         table.devicesVersion = snapshot.devicesVersion();
         return table.apply(snapshot.last());
     }

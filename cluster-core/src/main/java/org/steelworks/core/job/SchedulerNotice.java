@@ -1,6 +1,7 @@
 package org.steelworks.core.job;
 
 import java.util.List;
+import org.steelworks.core.alert.Acknowledgement;
 import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.witness.Recovery;
@@ -15,9 +16,16 @@ import org.steelworks.core.witness.WitnessLink;
  * @param reason why changes are refused, or empty
  * @param sinceMs the wall-clock time at which this state began
  * @param devices the cluster's record of devices, or null until the journal has been read
+ * @param acknowledgements those of alerts, or null like {@code devices}
  */
 public record SchedulerNotice(
-        String node, boolean accepting, Reason reason, long sinceMs, DeviceReport devices, Journal journal)
+        String node,
+        boolean accepting,
+        Reason reason,
+        long sinceMs,
+        DeviceReport devices,
+        Journal journal,
+        List<Acknowledgement> acknowledgements)
         implements JobMessage {
     /**
      * @param database its URL without secrets

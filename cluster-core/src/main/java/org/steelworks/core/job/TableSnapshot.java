@@ -1,6 +1,7 @@
 package org.steelworks.core.job;
 
 import java.util.List;
+import org.steelworks.core.alert.Acknowledgement;
 import org.steelworks.core.device.DeviceRecord;
 import org.steelworks.core.witness.JournalMark;
 import org.steelworks.core.witness.Recovery;
@@ -11,6 +12,7 @@ import org.steelworks.core.witness.Recovery;
  * @param recovery null if the journal has never gone back
  * @param last the event with which the snapshot is stored. The other fields do not include it
  * @param event the sequence number of that event
+ * @param acknowledgements empty if absent
  */
 record TableSnapshot(
         long fence,
@@ -24,4 +26,9 @@ record TableSnapshot(
         long devicesVersion,
         DeviceRecord.Stored devices,
         JobEvent.Alive last,
-        long event) {}
+        long event,
+        List<Acknowledgement> acknowledgements) {
+    TableSnapshot {
+        acknowledgements = acknowledgements == null ? List.of() : acknowledgements;
+    }
+}

@@ -51,6 +51,10 @@ final class JobHistory {
                     .<JobEvent>map(change -> new JobEvent.DevicesChanged(table.fence(), nowMs, change))
                     .toList();
         }
+        if (choice == 9) {
+            JobRecord moved = pick(table.records());
+            return List.of(new JobEvent.Moved(table.fence(), nowMs, moved.id(), "/at/" + nowMs, null, null, null));
+        }
         return List.of(pick(changesOf(pick(jobs))));
     }
 

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.steelworks.core.alert.Acknowledgement;
 import org.steelworks.core.device.DeviceEvent;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceReport;
@@ -125,6 +126,8 @@ class JobSerializationTest {
                                 false,
                                 List.of("GPU-1"))),
                 new JobEvent.Alive(1, 2),
+                new JobEvent.Acknowledged(
+                        1, 2, List.of(new Acknowledgement("a", "ada", 1)), List.of(new Acknowledgement("b", "bob", 0))),
                 new JobEvent.Recovered(
                         1,
                         2,
@@ -228,6 +231,7 @@ class JobSerializationTest {
         kit.serializationTestKit().verifySerialization(new JobScheduler.Delete(new JobId("j"), false, replyTo), true);
         kit.serializationTestKit().verifySerialization(new JobScheduler.Suspend(replyTo), true);
         kit.serializationTestKit().verifySerialization(new JobAnswer.Acceptable(), true);
+        List<Acknowledgement> seen = List.of(new Acknowledgement("0123456789ab", "ada", 5));
         kit.serializationTestKit().verifySerialization(new JobAnswer.Usage(Map.of("", 1.5), Map.of("ada", 2L)), true);
         kit.serializationTestKit().verifySerialization(new JobAnswer.Suspended(List.of(new JobId("j"))), true);
         kit.serializationTestKit()
@@ -238,8 +242,10 @@ class JobSerializationTest {
                                 Reason.plain("why"),
                                 7,
                                 DeviceReport.EMPTY,
-                                SchedulerNotice.Journal.UNKNOWN),
+                                SchedulerNotice.Journal.UNKNOWN,
+                                seen),
                         true);
+        kit.serializationTestKit().verifySerialization(new JobScheduler.Acknowledge(seen, seen, replyTo), true);
         kit.serializationTestKit().verifySerialization(new JobScheduler.ListJobs(null, 3, replyTo), true);
         kit.serializationTestKit().verifySerialization(new JobAnswer.Accepted(view, true), true);
         kit.serializationTestKit().verifySerialization(new JobScheduler.GetRecipe(new JobId("j"), replyTo), true);

@@ -22,6 +22,7 @@ import java.util.function.Function;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.alert.Acknowledgement;
 import org.steelworks.core.database.Database;
 import org.steelworks.core.database.JournalRows;
 import org.steelworks.core.database.JournalSchema;
@@ -230,6 +231,30 @@ class JournalRecoveryActorTest {
                     .recovery();
             assertThat(found.reason().english()).contains(Recovery.time(backupMs));
             return found.outcome();
+        }
+    }
+
+    @Test
+    void shouldKeepAcknowledgementsInSnapshotsAndEvents() throws IOException {
+        Acknowledgement early = new Acknowledgement("a", "ada", 1);
+        Acknowledgement undone = new Acknowledgement("b", "ada", 2);
+        Acknowledgement late = new Acknowledgement("c", "bob", 3);
+        try (SchedulerFixture scheduler = start()) {
+            scheduler.ask(replyTo -> new JobScheduler.Acknowledge(List.of(early, undone), List.of(), replyTo));
+            complete(scheduler, "first");
+            scheduler.ask(replyTo -> new JobScheduler.Delete(FIRST, false, replyTo));
+            await().atMost(DEADLINE)
+                    .until(() -> count("\"event_journal\" WHERE \"event_ser_manifest\" LIKE '%Acknowledged'") == 0);
+            List<Acknowledgement> ended = List.of(undone, new Acknowledgement("a", "an earlier one", 0));
+            assertThat(scheduler.ask(replyTo -> new JobScheduler.Acknowledge(List.of(late), ended, replyTo)))
+                    .isInstanceOf(JobAnswer.Acceptable.class);
+        }
+
+        try (SchedulerFixture scheduler = start()) {
+            assertThat(scheduler
+                            .awaitNotice(notice -> notice.acknowledgements() != null)
+                            .acknowledgements())
+                    .containsExactly(early, late);
         }
     }
 

@@ -135,7 +135,7 @@ class JournalRecoveryRuleTest {
         }
         assertThat(Stream.of(JobEvent.class.getPermittedSubclasses()).filter(type -> !lostTypes.contains(type)))
                 .as("the events that no witness has")
-                .containsExactlyInAnyOrder(JobEvent.Recovered.class);
+                .containsExactlyInAnyOrder(JobEvent.Recovered.class, JobEvent.Acknowledged.class);
     }
 
     @Test

@@ -107,6 +107,7 @@ final class CommandGroups {
                         "usage",
                         "drain",
                         "dismiss",
+                        "acknowledge",
                         "delete",
                         "token",
                         "hosts",

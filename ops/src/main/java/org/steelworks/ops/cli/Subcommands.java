@@ -4,6 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.steelworks.ops.cli.client.AcknowledgeCommand;
 import org.steelworks.ops.cli.client.DeleteCommand;
 import org.steelworks.ops.cli.client.DismissCommand;
 import org.steelworks.ops.cli.client.DownloadCommand;
@@ -121,6 +122,7 @@ final class Subcommands {
         classes.put("scale", ScaleCommand.class);
         classes.put("drain", DrainCommand.class);
         classes.put("dismiss", DismissCommand.class);
+        classes.put("acknowledge", AcknowledgeCommand.class);
         classes.put("priority", PriorityCommand.class);
         classes.put("exempt", ExemptCommand.class);
         classes.put("wait", WaitCommand.class);

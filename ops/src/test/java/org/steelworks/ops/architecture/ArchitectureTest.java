@@ -41,6 +41,7 @@ class ArchitectureTest {
         "org.steelworks.core.id..",
         "org.steelworks.core.json..",
         "org.steelworks.core.reason..",
+        "org.steelworks.core.alert..",
         "org.steelworks.core.device..",
         "org.steelworks.core.tensor..",
         "org.steelworks.core.bucket..",

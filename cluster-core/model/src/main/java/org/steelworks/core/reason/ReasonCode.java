@@ -310,10 +310,9 @@ public enum ReasonCode {
     PREPARE_DISK_SMALL(
             "the disk of {0} may be too small. The job needs about {1} if it keeps all text, and {2} is free."
                     + " Free disk space, or choose another output folder"),
-    PREPARE_HUGE_FILE(
-            "{0} ({1}) cannot be split, because of its compression, format or encoding. One node cleans it,"
-                    + " and starts it again after an interruption. Split it, or store it as uncompressed JSON lines in UTF-8."
-                    + " Such files above 1 GB: {2}"),
+    PREPARE_HUGE_FILE("{0} ({1}) cannot be split, because of its compression, format or encoding. One node cleans it,"
+            + " and starts it again after an interruption. Split it, or store it as uncompressed JSON lines in UTF-8."
+            + " Such files above 1 GB: {2}"),
     PREPARE_PLANNED("the job processes {0:input} with {1} and writes to {2}"),
     PREPARE_RULES_CHANGED(
             "the unfinished job in {0} starts again, because this release reads and cleans by changed rules"),

@@ -1,14 +1,14 @@
 package org.steelworks.data.finetune.example;
 
-import java.util.Optional;
-import org.steelworks.data.finetune.row.ReportLine;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.data.finetune.row.ReportLine;
 
 /**
  * Statistics on a run's input rows, for reports.

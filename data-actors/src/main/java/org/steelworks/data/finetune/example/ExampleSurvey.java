@@ -1,6 +1,5 @@
 package org.steelworks.data.finetune.example;
 
-import org.steelworks.data.finetune.row.ValidationOverlap;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,6 +10,7 @@ import java.util.function.Consumer;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.data.finetune.row.ValidationOverlap;
 import org.steelworks.data.read.record.RawLine;
 
 /**
@@ -50,7 +50,14 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
             for (int i = 0; i < sources.size(); i++) {
                 boolean isTrain = i < trainSources;
                 Consumer<RowOutcome.Used> onExample = example -> overlap.add(example.questionHash(), isTrain);
-                complete &= read(stream, sources.get(i), tally, timeBudget.dividedBy(sources.size()), problem, onOpen, onExample);
+                complete &= read(
+                        stream,
+                        sources.get(i),
+                        tally,
+                        timeBudget.dividedBy(sources.size()),
+                        problem,
+                        onOpen,
+                        onExample);
             }
             overlap.warning().ifPresent(tally::warn);
         } catch (IOException e) {

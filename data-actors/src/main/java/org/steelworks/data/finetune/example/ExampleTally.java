@@ -71,6 +71,8 @@ final class ExampleTally {
                 invalid,
                 notes,
                 new ExampleCounts.Lengths(lengths.quantile(0.5), lengths.quantile(0.95), lengths.maxLength()),
-                input.report().withWarnings(warnings).withWarnings(markers.warning().stream().toList()));
+                input.report()
+                        .withWarnings(warnings)
+                        .withWarnings(markers.warning().stream().toList()));
     }
 }

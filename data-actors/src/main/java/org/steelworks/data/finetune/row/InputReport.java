@@ -21,7 +21,12 @@ import java.util.stream.Stream;
  * @param warnings the warnings about rows
  * @param fields the fields of the valid rows
  */
-public record InputReport(List<File> files, long moreFiles, List<String> notes, @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> warnings, List<Field> fields) {
+public record InputReport(
+        List<File> files,
+        long moreFiles,
+        List<String> notes,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> warnings,
+        List<Field> fields) {
     /** The empty report, for runs whose encoded data has no stored report. */
     public static final InputReport NONE = new InputReport(List.of(), 0, List.of(), List.of(), List.of());
 
@@ -50,7 +55,11 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
 
     public InputReport withWarnings(List<String> more) {
         return new InputReport(
-                files, moreFiles, notes, Stream.concat(warnings.stream(), more.stream()).toList(), fields);
+                files,
+                moreFiles,
+                notes,
+                Stream.concat(warnings.stream(), more.stream()).toList(),
+                fields);
     }
 
     /** Leaves out the unused fields that pass a test. */
@@ -143,9 +152,12 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
                         Collectors.toList()));
         byAdvice.forEach((advice, unused) -> lines.add(new ReportLine(
                 true,
-                unused.stream().map(Field::name).collect(Collectors.joining(", ", source + ": not used: ", ". " + advice)),
                 unused.stream()
-                        .map(field -> field.name() + ": " + rows(field.rows()) + ", such as \"" + field.example() + "\"")
+                        .map(Field::name)
+                        .collect(Collectors.joining(", ", source + ": not used: ", ". " + advice)),
+                unused.stream()
+                        .map(field ->
+                                field.name() + ": " + rows(field.rows()) + ", such as \"" + field.example() + "\"")
                         .toList())));
     }
 

@@ -30,6 +30,7 @@ public record ReportLine(boolean isWarning, String text, List<String> details) {
 
     /** The text and its details as one line without control characters, for an event. */
     public String sentence() {
-        return InputReport.escapeControlCharacters(details.isEmpty() ? text : text + " (" + String.join("; ", details) + ")");
+        return InputReport.escapeControlCharacters(
+                details.isEmpty() ? text : text + " (" + String.join("; ", details) + ")");
     }
 }

@@ -10,7 +10,7 @@ final class AlertList {
 
     private AlertList() {}
 
-    /** Prints each alert's message, reason and suggested action. Prints nothing if there are no alerts. */
+    /** Prints each open alert's message, reason and advice, and then the acknowledged ones. */
     static void print(JsonNode status, PrintWriter out) {
         for (JsonNode alert : status.path("attention")) {
             out.printf(
@@ -19,7 +19,23 @@ final class AlertList {
                     alert.path("message").asText());
             alert.path("reason").asText().lines().forEach(line -> out.println(INDENT + line));
             out.println(INDENT + "To do: " + alert.path("hint").asText());
+            // A cluster of an earlier release gives no id.
+            if (alert.has("id")) {
+                out.println(INDENT + "Alert " + alert.path("id").asText() + " ("
+                        + alert.path("kind").asText() + ")");
+            }
             out.println();
+        }
+        for (JsonNode alert : status.path("acknowledged")) {
+            out.printf(
+                    "%-8s%s%n%sAlert %s (%s), acknowledged by %s at %s%n%n",
+                    "SEEN",
+                    alert.path("message").asText(),
+                    INDENT,
+                    alert.path("id").asText(),
+                    alert.path("kind").asText(),
+                    ClusterTable.text(alert, "acknowledged_by"),
+                    alert.path("acknowledged_at").asText());
         }
     }
 }

@@ -173,6 +173,13 @@ public final class ApiClient {
                 JSON.createObjectNode().put("drained", drained).put("reason", Objects.requireNonNullElse(reason, "")));
     }
 
+    /** Acknowledges alerts, or opens them again. */
+    JsonNode acknowledge(List<String> ids, boolean acknowledged) {
+        ObjectNode body = JSON.createObjectNode().put("acknowledged", acknowledged);
+        ids.forEach(body.putArray("ids")::add);
+        return post("/api/v1/alerts/acknowledge", body);
+    }
+
     /** Stops listing a lost node. */
     JsonNode dismiss(String node) {
         return post(nodePath(node) + "/dismiss", JSON.createObjectNode());

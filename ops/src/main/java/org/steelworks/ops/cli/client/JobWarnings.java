@@ -18,7 +18,7 @@ import org.steelworks.ops.run.trust.TrustText;
 final class JobWarnings {
     private static final int MAX_IN_LIST = 5;
     private static final int MAX_EVENTS = 10;
-    private static final Set<String> WARNING_TYPES = Set.of("warning", "input_changed");
+    private static final Set<String> WARNING_TYPES = Set.of("warning", "input_changed", "text_dropped", "kernels");
 
     private JobWarnings() {}
 
@@ -73,7 +73,8 @@ final class JobWarnings {
         while (!page.path("events").isEmpty()) {
             for (JsonNode event : page.path("events")) {
                 if (WARNING_TYPES.contains(event.path("type").asText())) {
-                    String text = ClusterTable.text(event, "reason");
+                    // The reason of the event "kernels" has this prefix itself.
+                    String text = ClusterTable.text(event, "reason").replaceFirst("^warning: ", "");
                     String kind = event.path("reason_code").asText(text);
                     if (textByKind.size() < MAX_EVENTS || textByKind.containsKey(kind)) {
                         textByKind.put(kind, text);

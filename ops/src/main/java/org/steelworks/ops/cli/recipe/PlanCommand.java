@@ -1,6 +1,5 @@
 package org.steelworks.ops.cli.recipe;
 
-import org.steelworks.data.finetune.row.ReportLine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +13,7 @@ import org.steelworks.core.json.Mappers;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.data.finetune.row.ReportLine;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.tensor.GpuProbe;
 import org.steelworks.ops.cli.console.CommandFailure;

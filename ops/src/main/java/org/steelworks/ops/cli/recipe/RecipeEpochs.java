@@ -1,10 +1,10 @@
 package org.steelworks.ops.cli.recipe;
 
-import org.steelworks.data.finetune.row.ReportLine;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.row.ReportLine;
 import org.steelworks.ops.run.data.SourceEpochs;
 import org.steelworks.ops.run.finetune.TuningPasses;
 import org.steelworks.ops.run.finetune.Workload;

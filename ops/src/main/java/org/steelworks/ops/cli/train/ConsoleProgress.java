@@ -166,7 +166,8 @@ final class ConsoleProgress implements JobFollower.Listener {
 
     private void printWarning(JsonNode event) {
         Reason warning = ReasonJson.read(event);
-        if ((shownWarnings.add(warning.code() + warning.literal()) || !laterJob) && !announced.contains(warning.english())) {
+        if ((shownWarnings.add(warning.code() + warning.literal()) || !laterJob)
+                && !announced.contains(warning.english())) {
             status.println("warning: " + warning.english());
         }
     }

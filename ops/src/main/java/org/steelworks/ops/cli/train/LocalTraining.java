@@ -1,7 +1,7 @@
 package org.steelworks.ops.cli.train;
 
-import java.io.StringWriter;
 import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -182,10 +182,7 @@ public final class LocalTraining {
         } else {
             RecipeAdvice.of(recipe)
                     .forEach(advice -> command.commandLine().getErr().println("warning: " + advice));
-            RecipeWarnings.print(
-                    recipe,
-                    RecipeWarnings.localCpus(recipe, slots, 1),
-                    new PrintWriter(announced));
+            RecipeWarnings.print(recipe, RecipeWarnings.localCpus(recipe, slots, 1), new PrintWriter(announced));
             announced.toString().lines().forEach(command.commandLine().getErr()::println);
             if (!recipe.spec().kind().isFineTuning()) {
                 // A fine-tuning run reports its epoch count later, once its examples are tokenized.

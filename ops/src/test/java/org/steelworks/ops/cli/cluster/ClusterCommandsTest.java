@@ -2,7 +2,9 @@ package org.steelworks.ops.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -40,6 +42,7 @@ import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.FreePort;
 import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.node.http.Role;
 import org.steelworks.ops.node.http.RunningServer;
 import org.steelworks.ops.node.process.WorkerControl;
 import org.steelworks.ops.node.status.KnownNode;
@@ -237,6 +240,48 @@ class ClusterCommandsTest {
         assertThat(unknown.exitCode()).isEqualTo(4);
         assertThat(unknown.err()).contains("no node gpu-3 with workers is in the cluster now", "There is gpu-2;");
         assertThat(steel("drain", "gpu 3").err()).contains("there is no node 'gpu 3'");
+    }
+
+    private void showNode(KnownNode.State state, long sinceMs) {
+        server.board.tell(new StatusBoard.NodesKnown(List.of(
+                new KnownNode("gpu-9", "pekko://steel@127.0.0.1:7701", List.of("gpu"), sinceMs, state, sinceMs))));
+    }
+
+    private JsonNode status() throws IOException {
+        return Steel.JSON.readTree(steel("status", "--json").out());
+    }
+
+    private CliRun acknowledgeAs(String name, Role role, String alert) throws IOException {
+        Path token = Files.writeString(folder.resolve(name), server.newToken(name, role));
+        return CliRun.of("acknowledge", alert, "--cluster", server.url(), "--token-file", token);
+    }
+
+    @Test
+    void shouldAcknowledgeOneOccurrenceOfAnAlert() throws Exception {
+        showNode(KnownNode.State.LOST, 5);
+        String id = status().at("/attention/0/id").asText();
+        assertThat(steel("status").out()).contains("Alert " + id + " (node_lost)");
+        assertThat(acknowledgeAs("sam", Role.SUBMITTER, id).exitCode()).isEqualTo(5);
+        assertThat(steel("acknowledge", "disk_low").err()).contains("there is no alert 'disk_low'", "STEEL-3050");
+
+        assertThat(acknowledgeAs("ada", Role.OPERATOR, id).err()).startsWith("Acknowledged: Node gpu-9 is lost");
+        assertThat(steel("acknowledge", "node_lost").exitCode()).isZero();
+
+        assertThat(status().path("attention")).isEmpty();
+        assertThat(status().at("/acknowledged/0/acknowledged_by").asText()).isEqualTo("ada");
+        assertThat(steel("status").out()).contains("SEEN    Node gpu-9 is lost", "acknowledged by ada");
+        assertThat(server.get("/metrics").body())
+                .contains(
+                        "steel_attention{kind=\"node_lost\",severity=\"urgent\"} 0.0",
+                        "steel_acknowledged{kind=\"node_lost\",severity=\"urgent\"} 1.0");
+
+        assertThat(steel("acknowledge", id, "--undo").err()).startsWith("Open again: ");
+        assertThat(status().at("/attention/0/id").asText()).isEqualTo(id);
+
+        steel("acknowledge", id);
+        steel("dismiss", "gpu-9");
+        showNode(KnownNode.State.LOST, System.currentTimeMillis() + 60_000);
+        assertThat(status().at("/attention/0/kind").asText()).isEqualTo("node_lost");
     }
 
     @Test

@@ -1,6 +1,5 @@
 package org.steelworks.ops.cli.data;
 
-import org.steelworks.data.finetune.row.ReportLine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -16,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.data.finetune.row.ReportLine;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.OwnCorpus;
 import org.steelworks.ops.platform.child.ChildTasks;
@@ -105,7 +105,8 @@ class DataShowCommandTest {
 
         assertThat(List.of(
                         CliRun.of("data", "show", file).out(),
-                        ReportLine.print(TuningRun.examples(TuningRun.prepare(parsedRecipe.training(), run), run)).toString(),
+                        ReportLine.print(TuningRun.examples(TuningRun.prepare(parsedRecipe.training(), run), run))
+                                .toString(),
                         submitted.path("lines").toString()))
                 .allSatisfy(report -> assertThat(report)
                         .contains("rows.jsonl: 1 row", "question as prompt", "not used: hint", "hint: 1 row, such as"));

@@ -1,6 +1,5 @@
 package org.steelworks.ops.cli.finetune;
 
-import org.steelworks.data.finetune.row.ReportLine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -26,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.row.ReportLine;
 import org.steelworks.eval.inference.Detokenizer;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.recipe.RecipeWarnings;
@@ -148,7 +148,10 @@ class BaseModelTest {
         Recipe lora = readRecipe("sft", "lora.rank=2");
         Path run = Files.createDirectory(folder.resolve("run"));
 
-        assertThat(List.of(warnings(lora), ReportLine.print(TuningRun.examples(TuningRun.prepare(lora.training(), run), run)).toString()))
+        assertThat(List.of(
+                        warnings(lora),
+                        ReportLine.print(TuningRun.examples(TuningRun.prepare(lora.training(), run), run))
+                                .toString()))
                 .allSatisfy(output ->
                         assertThat(output).contains("warning: ", "end token <|im_end|>", "data.template to plain"));
         assertThat(warnings(readRecipe("sft"))).isEmpty();

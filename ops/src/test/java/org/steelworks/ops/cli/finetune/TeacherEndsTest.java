@@ -1,6 +1,5 @@
 package org.steelworks.ops.cli.finetune;
 
-import org.steelworks.data.finetune.row.ReportLine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.steelworks.ops.cli.EndingModel.END_OF_TEXT;
 import static org.steelworks.ops.cli.EndingModel.IM_END;
@@ -23,6 +22,7 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.EndTokenMove;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.row.ReportLine;
 import org.steelworks.ops.cli.EndingModel;
 import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.cli.TinyLora;
@@ -147,7 +147,9 @@ class TeacherEndsTest {
         RunSpec.Training spec = prepare(method, weight);
 
         assertThat(move(spec)).isEqualTo(Optional.of(TO_END_OF_TEXT).filter(unused -> isReplaced));
-        assertThat(ReportLine.print(TuningRun.examples(spec, run)).toString().contains("cannot learn the end token <|im_end|>"))
+        assertThat(ReportLine.print(TuningRun.examples(spec, run))
+                        .toString()
+                        .contains("cannot learn the end token <|im_end|>"))
                 .isEqualTo(warns);
     }
 

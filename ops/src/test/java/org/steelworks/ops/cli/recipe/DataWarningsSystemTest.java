@@ -1,6 +1,7 @@
 package org.steelworks.ops.cli.recipe;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
@@ -11,20 +12,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.ops.testkit.TinyModel;
-import org.steelworks.ops.cli.CliRun;
-import org.steelworks.ops.run.finetune.SubmittedExamples;
-import org.steelworks.ops.run.recipe.RunRecipes;
-import org.steelworks.core.recipe.Overrides;
-import org.steelworks.ops.platform.child.ChildTasks;
-import org.steelworks.core.spec.RunSpec;
-import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.core.io.Disk;
-import org.steelworks.ops.run.finetune.QuantizationCheck;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.run.finetune.QuantizationCheck;
+import org.steelworks.ops.run.finetune.SubmittedExamples;
+import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.recipe.RunRecipes;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Follows the warnings about a run's data to the console and to the run's events. */
 class DataWarningsSystemTest {
@@ -46,7 +47,8 @@ class DataWarningsSystemTest {
         TinyModel.write(folder.resolve("model"));
         Files.writeString(
                 folder.resolve("train.jsonl"),
-                rows(0, 200, ", \"hint\": \"warning: h\"") + "{\"instruction\": \"[INST]\", \"output\": \"a\"}\nnot JSON\n");
+                rows(0, 200, ", \"hint\": \"warning: h\"")
+                        + "{\"instruction\": \"[INST]\", \"output\": \"a\"}\nnot JSON\n");
         Files.writeString(folder.resolve("held-out.jsonl"), rows(198, 201, ""));
         recipe = Files.writeString(
                 folder.resolve("sft.yaml"),
@@ -89,14 +91,16 @@ class DataWarningsSystemTest {
     void shouldWarnOfSharedQuestionsAtTheSubmission() throws IOException {
         SubmittedExamples survey = new SubmittedExamples(RunRecipes.reader().read(recipe, Overrides.none()));
 
-        assertThat(ChildTasks.IN_PROCESS.run(survey).get(0).path("lines").toString()).contains("warning: " + OVERLAP);
+        assertThat(ChildTasks.IN_PROCESS.run(survey).get(0).path("lines").toString())
+                .contains("warning: " + OVERLAP);
     }
 
     @Test
     void shouldWarnIfTheCostOfQuantizingIsNotMeasured() throws IOException {
         Files.writeString(recipe, "lora: {rank: 2, base: nf4}\n", StandardOpenOption.APPEND);
         Path run = Files.createDirectory(folder.resolve("run"));
-        RunSpec.Training spec = TuningRun.prepare(RunRecipes.reader().read(recipe, Overrides.none()).training(), run);
+        RunSpec.Training spec = TuningRun.prepare(
+                RunRecipes.reader().read(recipe, Overrides.none()).training(), run);
         Disk.delete(run.resolve(TuningRun.FOLDER));
 
         assertThat(QuantizationCheck.warning(spec, run))

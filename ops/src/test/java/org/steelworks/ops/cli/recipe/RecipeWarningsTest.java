@@ -1,6 +1,5 @@
 package org.steelworks.ops.cli.recipe;
 
-import org.steelworks.data.finetune.row.ReportLine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -19,6 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.row.ReportLine;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.finetune.PromptConsistencyTest;
 import org.steelworks.ops.run.finetune.TuningRun;
@@ -139,7 +139,8 @@ class RecipeWarningsTest {
                 read("data.packing=apart", "train.schedule.warmup_steps=10").training();
         Path run = Files.createDirectories(folder.resolve("run"));
 
-        assertThat(ReportLine.print(TuningRun.examples(TuningRun.prepare(spec, run), run)).toString())
+        assertThat(ReportLine.print(TuningRun.examples(TuningRun.prepare(spec, run), run))
+                        .toString())
                 .contains("warning: train.schedule.warmup_steps");
     }
 

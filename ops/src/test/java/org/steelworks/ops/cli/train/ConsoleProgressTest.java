@@ -80,11 +80,12 @@ class ConsoleProgressTest {
         StringWriter output = new StringWriter();
         PrintWriter writer = new PrintWriter(output);
         Streams streams = new Streams(InputStream.nullInputStream(), writer, writer, false);
-        ConsoleProgress progress =
-                new ConsoleProgress(new StatusLine(streams, false, () -> 0), "warning: a.yaml:3: model.config: odd. Fix it [STEEL-1]");
+        ConsoleProgress progress = new ConsoleProgress(
+                new StatusLine(streams, false, () -> 0), "warning: a.yaml:3: model.config: odd. Fix it [STEEL-1]");
 
         for (String text : List.of("model.config: odd. Fix it", "a shard is skipped")) {
-            progress.event(JsonNodeFactory.instance.objectNode().put("type", "warning").put("reason", text));
+            progress.event(
+                    JsonNodeFactory.instance.objectNode().put("type", "warning").put("reason", text));
         }
 
         assertThat(output.toString().lines()).containsExactly("warning: a shard is skipped");

@@ -1,6 +1,5 @@
 package org.steelworks.ops.cli.train;
 
-import org.steelworks.data.finetune.row.ReportLine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -18,6 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.row.ReportLine;
 import org.steelworks.data.order.SampleOrder;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.finetune.PromptConsistencyTest;

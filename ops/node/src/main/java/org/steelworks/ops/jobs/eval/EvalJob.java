@@ -300,10 +300,11 @@ public final class EvalJob extends ProcessPoolJob {
 
     private void finish() throws IOException {
         String scores = EvalScores.read(request.dir()).entrySet().stream()
-                        .limit(3)
-                        .map(task -> task.getKey() + " " + metrics(task.getValue()))
-                        .collect(Collectors.joining("; "));
-        Optional<String> doubt = EvalTrust.storedWarning(EvalScores.file(request.dir()).stream().toList());
+                .limit(3)
+                .map(task -> task.getKey() + " " + metrics(task.getValue()))
+                .collect(Collectors.joining("; "));
+        Optional<String> doubt =
+                EvalTrust.storedWarning(EvalScores.file(request.dir()).stream().toList());
         if (doubt.isPresent()) {
             // The event's type replaces the prefix for consoles.
             emit("warning", "", doubt.get().replaceFirst("^warning: ", ""));

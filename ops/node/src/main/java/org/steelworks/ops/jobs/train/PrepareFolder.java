@@ -1,9 +1,8 @@
 package org.steelworks.ops.jobs.train;
 
-import java.util.ArrayList;
-import org.steelworks.data.finetune.row.ReportLine;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.steelworks.core.generation.Arithmetic;
@@ -12,6 +11,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.row.ReportLine;
 import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.remote.s3.FetchInputs;
@@ -102,11 +102,7 @@ record PrepareFolder(
             report.addAll(TuningRun.examples(spec, dir));
         }
         return new Prepared(
-                spec,
-                TuningRun.firstArithmetic(spec, dir),
-                report,
-                inputChanges,
-                QuantizationCheck.warning(spec, dir));
+                spec, TuningRun.firstArithmetic(spec, dir), report, inputChanges, QuantizationCheck.warning(spec, dir));
     }
 
     private void fetchInputs(TaskProgress progress) throws IOException {

@@ -1,6 +1,5 @@
 package org.steelworks.ops.jobs.train;
 
-import org.steelworks.data.finetune.row.ReportLine;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -43,6 +42,7 @@ import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.feed.RunFeeder;
 import org.steelworks.data.feed.ShardRequest;
+import org.steelworks.data.finetune.row.ReportLine;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.growth.InvalidMixture;
@@ -577,7 +577,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 .withNewChapter(newChapter)
                 .withExclusions(excludesFaulty)
                 .withPurpose(request.repair() ? RunAssignment.Purpose.REPAIR : RunAssignment.Purpose.TRAIN);
-        Consumer<RunObservation> listeners = new RunLog(request.dir(), node.clock()).andThen(node.watcher()).andThen(mirror);
+        Consumer<RunObservation> listeners =
+                new RunLog(request.dir(), node.clock()).andThen(node.watcher()).andThen(mirror);
         files = new RunFiles(
                 folder,
                 dataState.shardSetup(feed.source().node(), feed.source().repaired()),

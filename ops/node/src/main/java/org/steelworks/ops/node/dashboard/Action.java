@@ -1,7 +1,10 @@
 package org.steelworks.ops.node.dashboard;
 
+import java.util.List;
+import java.util.stream.Collectors;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
+import org.steelworks.ops.node.status.Alert;
 
 /**
  * A button that calls the API. The result or error is shown next to it.
@@ -106,6 +109,17 @@ record Action(String method, String path, String body, String label, String conf
                 "{\"drained\":" + excluded + "}",
                 translations.translate(excluded ? "action.exclude" : "action.readmit"),
                 translations.translate(excluded ? "action.exclude.sure" : "action.readmit.sure", worker));
+    }
+
+    static Action acknowledge(List<Alert> alerts, boolean acknowledged, Words translations) {
+        return post(
+                "/api/v1/alerts/acknowledge",
+                alerts.stream()
+                        .map(Alert::id)
+                        .collect(Collectors.joining(
+                                "\",\"", "{\"ids\":[\"", "\"],\"acknowledged\":" + acknowledged + "}")),
+                translations.translate(acknowledged ? "action.acknowledge" : "action.reopen"),
+                null);
     }
 
     static Action dismiss(String node, Words translations) {

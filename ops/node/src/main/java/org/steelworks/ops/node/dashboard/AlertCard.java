@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.stream.Collectors;
 import org.steelworks.core.device.Names;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.node.status.Alert;
@@ -27,20 +28,24 @@ record AlertCard(Alert alert, String cause, List<JobView> jobs) {
     private static final Set<Kind> OWNERS_PROBLEMS =
             EnumSet.of(Kind.JOB_FAILED, Kind.JOB_TOO_LARGE, Kind.STEPS_SKIPPED);
 
-    /** Groups a snapshot's alerts by their cause, most important first. Takes linear time in the jobs. */
+    /** Groups a snapshot's open alerts by their cause, most important first. Takes linear time in the jobs. */
     static List<AlertCard> of(ClusterSnapshot snapshot) {
         Map<String, JobView> byId = new HashMap<>();
         snapshot.jobs().forEach(job -> byId.put(job.id().value(), job));
         Set<String> explained = new HashSet<>();
-        snapshot.alerts().stream()
+        snapshot.openAlerts().stream()
                 .filter(alert -> alert.kind() != Kind.RESULTS_DOUBTFUL)
                 .forEach(alert -> explained.addAll(alert.jobs()));
+        Set<String> acknowledgedWorkers = snapshot.acknowledgedAlerts().stream()
+                .filter(alert -> alert.kind() == Kind.WORKER_FAULTY)
+                .map(Alert::subject)
+                .collect(Collectors.toSet());
         List<AlertCard> cards = new ArrayList<>();
         Map<Map.Entry<Kind, String>, AlertCard> shared = new LinkedHashMap<>();
         BiFunction<Alert, String, List<JobView>> jobsOfCause = (alert, cause) -> shared.computeIfAbsent(
                         Map.entry(alert.kind(), cause), unused -> new AlertCard(alert, cause, new ArrayList<>()))
                 .jobs();
-        for (Alert alert : snapshot.alerts()) {
+        for (Alert alert : snapshot.openAlerts()) {
             JobView subject = byId.get(alert.subject());
             List<JobView> touched = alert.jobs().stream().map(byId::get).toList();
             if (alert.kind() == Kind.RESULTS_DOUBTFUL && !touched.isEmpty()) {
@@ -51,7 +56,8 @@ record AlertCard(Alert alert, String cause, List<JobView> jobs) {
                                 .add(job));
             } else if (OWNERS_PROBLEMS.contains(alert.kind()) && subject != null && subject.group() != null) {
                 jobsOfCause.apply(alert, subject.group()).add(subject);
-            } else if (alert.variant() != Alert.Variant.EXPLAINED) {
+            } else if (alert.variant() != Alert.Variant.EXPLAINED
+                    || acknowledgedWorkers.contains(alert.arguments().get(1))) {
                 cards.add(new AlertCard(alert, "", touched));
             }
         }
@@ -67,6 +73,17 @@ record AlertCard(Alert alert, String cause, List<JobView> jobs) {
     /** Whether the jobs are points of one sweep. Otherwise they are doubtful. */
     boolean isGroup() {
         return OWNERS_PROBLEMS.contains(alert.kind()) && !jobs.isEmpty();
+    }
+
+    /** The open alerts that the card stands for. */
+    List<Alert> alerts(ClusterSnapshot snapshot) {
+        if (!isGroup()) {
+            return List.of(alert);
+        }
+        Set<String> ids = jobs.stream().map(job -> job.id().value()).collect(Collectors.toSet());
+        return snapshot.openAlerts().stream()
+                .filter(other -> other.kind() == alert.kind() && ids.contains(other.subject()))
+                .toList();
     }
 
     boolean isUrgent() {

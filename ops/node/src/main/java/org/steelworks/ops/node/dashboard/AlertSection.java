@@ -13,10 +13,15 @@ import org.steelworks.core.device.Names;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.node.ClusterView;
 import org.steelworks.ops.node.status.Alert;
+import org.steelworks.ops.node.status.Branch;
 import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.node.status.Condition;
 import org.steelworks.ops.node.status.RunFacts;
+import org.steelworks.ops.node.status.SupervisionTree;
 import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.platform.machine.NodeFigures;
 
 /** The alerts at the top of a page, as one card with advice for each cause. The first card is shown larger. */
 final class AlertSection {
@@ -27,31 +32,35 @@ final class AlertSection {
     private final Html html;
     private final Words words;
     private final ClusterSnapshot snapshot;
+    private final boolean isOperator;
     private boolean linkToJob = true;
 
-    AlertSection(Html html, Words words, ClusterSnapshot snapshot) {
+    AlertSection(Html html, Words words, ClusterSnapshot snapshot, PageRequest request) {
         this.html = html;
         this.words = words;
         this.snapshot = snapshot;
+        this.isOperator = request.isOperator();
     }
 
     /** Renders all alerts, or a line about their absence. */
     void renderAll() {
         renderCards(AlertCard.of(snapshot));
-        if (snapshot.alerts().isEmpty()) {
+        if (snapshot.openAlerts().isEmpty()) {
             renderNoAlerts();
         }
+        renderAcknowledged(snapshot.acknowledgedAlerts());
         html.close("section");
     }
 
     /** Renders the alerts of one job, if it has any. */
     void renderForJob(JobView job) {
         linkToJob = false;
-        renderCards(snapshot.alerts().stream()
+        List<Alert> alerts = snapshot.alerts().stream()
                 .filter(alert -> alert.concernsJob(job.id().value())
                         || snapshot.affectedBy(alert).contains(job))
-                .map(AlertCard::alone)
-                .toList());
+                .toList();
+        renderCards(alerts.stream().filter(Alert::isOpen).map(AlertCard::alone).toList());
+        renderAcknowledged(alerts.stream().filter(alert -> !alert.isOpen()).toList());
         html.close("section");
     }
 
@@ -69,16 +78,75 @@ final class AlertSection {
                                 jobs(job -> job.state().active()
                                         && !RunFacts.waitReason(job).isEmpty())),
                         remark("attention.queued", jobs(job -> idle && job.state() == JobState.QUEUED)),
-                        remark("attention.repairing", jobs(JobView::isDoubtful)))
+                        remark("attention.repairing", jobs(JobView::isDoubtful)),
+                        remark("attention.unhealthy", unhealthyNodes()))
                 .flatMap(Optional::stream)
                 .toList();
-        if (remarks.isEmpty()) {
+        if (snapshot.alerts().stream().anyMatch(alert -> !alert.kind().isPast())) {
+            html.element(
+                    "p",
+                    words.translate("attention.remains", String.join(" ", remarks))
+                            .strip(),
+                    "class",
+                    "reason");
+        } else if (remarks.isEmpty()) {
             html.open("p", "class", "well");
             html.element("span", "✓", "class", "icon", "aria-hidden", "true");
             html.text(words.translate("attention.none")).close("p");
         } else {
             html.element("p", words.translate("attention.remarks", String.join(" ", remarks)), "class", "reason");
         }
+    }
+
+    /** The nodes behind the red counters of the cluster's page. Excluded workers have a remark of their own. */
+    private Stream<String> unhealthyNodes() {
+        return Stream.of(
+                        MembersSection.withMissing(snapshot).stream()
+                                .filter(NeedsAttention::member)
+                                .map(ClusterView.Member::node),
+                        SupervisionTree.of(snapshot).stream()
+                                .flatMap(Branch::all)
+                                .filter(branch -> branch.health().condition().isProblem()
+                                        && branch.health().condition() != Condition.EXCLUDED)
+                                .map(Branch::node),
+                        snapshot.workers().stream()
+                                .filter(worker -> NeedsAttention.worker(worker) && worker.exclusion() == null)
+                                .map(WorkerView::node),
+                        snapshot.nodes().stream()
+                                .filter(node ->
+                                        node.devices().stream().anyMatch(device -> NeedsAttention.gpu(device.health())))
+                                .map(NodeFigures::node))
+                .flatMap(names -> names)
+                .distinct()
+                .sorted();
+    }
+
+    private void renderAcknowledged(List<Alert> alerts) {
+        if (alerts.isEmpty()) {
+            return;
+        }
+        html.open("details", "id", "attention-acknowledged");
+        html.element("summary", words.translate("attention.acknowledged", Words.count(alerts.size())));
+        for (Alert alert : alerts.stream().limit(MAX_FOLDED_CARDS).toList()) {
+            html.open("div", "class", "alarm seen", "data-row", alert.id());
+            html.element("p", words.alertMessages().description(alert));
+            if (!alert.detail().isEmpty()) {
+                html.open("div", "class", "why")
+                        .raw(words.reason(alert.detail()))
+                        .close("div");
+            }
+            html.open("p", "class", "actions").open("span", "class", "since");
+            html.text(words.translate(
+                                    "attention.acknowledged.by",
+                                    alert.acknowledgement().by()) + " ")
+                    .raw(words.age(alert.acknowledgement().atMs()))
+                    .close("span");
+            if (isOperator) {
+                Action.acknowledge(List.of(alert), false, words).render(html, Action.MINOR);
+            }
+            html.close("p").close("div");
+        }
+        html.close("details");
     }
 
     private Stream<String> jobs(Predicate<JobView> filter) {
@@ -137,6 +205,9 @@ final class AlertSection {
                     GroupPage.path(card.jobs().get(0)));
         } else {
             renderActions(alert);
+        }
+        if (isOperator && alert.kind().canBeAcknowledged()) {
+            Action.acknowledge(card.alerts(snapshot), true, words).render(html);
         }
         html.open("span", "class", "since")
                 .text(words.translate("attention.since") + " ")

@@ -14,7 +14,7 @@ record ClusterPage(Html html, Words words) {
         Words words = new Words(language);
         return new PageLayout(language, "/ui/cluster").live(words.translate("cluster.title"), html -> {
             html.element("h1", words.translate("cluster.title"));
-            new AlertSection(html, words, snapshot).renderAll();
+            new AlertSection(html, words, snapshot, request).renderAll();
             List<Branch> machines = SupervisionTree.of(snapshot);
             new ClusterPage(html, words).renderTableOfContents(snapshot, machines);
             Sections sections = new Sections(html, words);

@@ -205,14 +205,14 @@ public final class Dashboard {
 
     private CompletionStage<HttpResponse> overview(Call call) {
         return state.snapshot()
-                .thenApply(snapshot -> page(
-                        call, 200, OverviewPage.render(Language.of(call), snapshot, new PageRequest(call.query()))));
+                .thenApply(snapshot ->
+                        page(call, 200, OverviewPage.render(Language.of(call), snapshot, PageRequest.of(call))));
     }
 
     private CompletionStage<HttpResponse> cluster(Call call) {
         return state.snapshot()
-                .thenApply(snapshot -> page(
-                        call, 200, ClusterPage.render(Language.of(call), snapshot, new PageRequest(call.query()))));
+                .thenApply(snapshot ->
+                        page(call, 200, ClusterPage.render(Language.of(call), snapshot, PageRequest.of(call))));
     }
 
     private CompletionStage<HttpResponse> run(Call call) {
@@ -242,7 +242,7 @@ public final class Dashboard {
             Call call, ClusterSnapshot snapshot, JobView job, Completions completions, ShownRecipe recipe) {
         Language language = Language.of(call);
         List<RunEvent> events = runEvents.of(job, snapshot);
-        PageRequest request = new PageRequest(call.query());
+        PageRequest request = PageRequest.of(call);
         return switch (RunKind.ofJob(job.kind())) {
             case EVAL -> RunPage.renderEvaluation(language, job, snapshot, events, scores(job), request);
             case VERIFY -> RunPage.renderVerification(language, job, snapshot, events, verdicts(job), request);
@@ -308,7 +308,7 @@ public final class Dashboard {
                                                     .map(CompletableFuture::join)
                                                     .toList(),
                                             curves,
-                                            new PageRequest(call.query()))),
+                                            PageRequest.of(call))),
                             blockingExecutor);
         });
     }

@@ -18,7 +18,7 @@ final class OverviewPage {
         Words words = new Words(language);
         return new PageLayout(language, "/").live(words.translate("overview.title"), html -> {
             html.element("h1", words.translate("overview.title"));
-            new AlertSection(html, words, snapshot).renderAll();
+            new AlertSection(html, words, snapshot, request).renderAll();
             Sections sections = new Sections(html, words);
             tiles(html, sections, words, snapshot);
             sections.filter(JobListSection.Options.of(request));
@@ -44,9 +44,9 @@ final class OverviewPage {
                 .toList();
         String lastRecovery =
                 recoveries.isEmpty() ? "–" : Words.number(recoveries.get(0).recoverySeconds(), 2) + " s";
-        String topAlert = snapshot.alerts().isEmpty()
+        String topAlert = snapshot.openAlerts().isEmpty()
                 ? ""
-                : words.alertMessages().description(snapshot.alerts().get(0)) + ". ";
+                : words.alertMessages().description(snapshot.openAlerts().get(0)) + ". ";
         String summary = topAlert
                 + words.translate("overview.summary", busy, snapshot.workers().size(), lost, running, queued);
         html.open("section", "id", "tiles", "data-section", "", "data-announce", summary);

@@ -12,15 +12,28 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.steelworks.ops.node.http.Call;
+import org.steelworks.ops.node.http.Role;
 
 /**
  * The query parameters of a page: a search text, the opened rows, and the page number of each long table. Invalid
  * values are ignored.
+ *
+ * @param isOperator whether the reader has the role operator or admin
  */
-record PageRequest(Map<String, String> query) {
+record PageRequest(Map<String, String> query, boolean isOperator) {
     static final PageRequest EMPTY = new PageRequest(Map.of());
 
     private static final String OPEN = "open";
+
+    /** The request of a viewer. */
+    PageRequest(Map<String, String> query) {
+        this(query, false);
+    }
+
+    static PageRequest of(Call call) {
+        return new PageRequest(call.query(), call.principal().role().includes(Role.OPERATOR));
+    }
 
     /** The search text, or empty to show all rows. */
     String text() {

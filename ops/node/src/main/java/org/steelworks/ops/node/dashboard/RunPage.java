@@ -90,7 +90,7 @@ final class RunPage {
         String path = "/ui/runs/" + job.id();
         return new PageLayout(language, path).withCharts(job.name(), html -> {
             RunPage page = new RunPage(words, job, snapshot, events, html);
-            new AlertSection(html, words, snapshot).renderForJob(job);
+            new AlertSection(html, words, snapshot, request).renderForJob(job);
             page.renderHeader();
             if (RunKind.ofJob(job.kind()) == RunKind.PIPELINE) {
                 new JobRows(html, words, snapshot).stages(job);
@@ -139,7 +139,7 @@ final class RunPage {
         Words words = new Words(language);
         return new PageLayout(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
             RunPage page = new RunPage(words, job, snapshot, events, html);
-            new AlertSection(html, words, snapshot).renderForJob(job);
+            new AlertSection(html, words, snapshot, request).renderForJob(job);
             page.renderHeader();
             page.progressTiles("tile.questions", "tile.units.under");
             page.scores(scores);
@@ -163,7 +163,7 @@ final class RunPage {
         Words words = new Words(language);
         return new PageLayout(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
             RunPage page = new RunPage(words, job, snapshot, events, html);
-            new AlertSection(html, words, snapshot).renderForJob(job);
+            new AlertSection(html, words, snapshot, request).renderForJob(job);
             page.renderHeader();
             page.progressTiles("tile.step", "tile.step.under");
             page.verdicts(verdicts);

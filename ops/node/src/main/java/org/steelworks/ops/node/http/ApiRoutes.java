@@ -76,6 +76,7 @@ public final class ApiRoutes {
         endpoints.add(new CurvesRoute(jobs, curves, blocking).endpoint());
         endpoints.add(new UsageRoute(jobs, Clock.systemUTC()).endpoint());
         endpoints.addAll(new WorkerRoutes(system, state, scheduler).endpoints());
+        endpoints.add(new AlertRoute(jobs, state, Clock.systemUTC()).endpoint());
         endpoints.addAll(new TokenRoutes(tokens, blocking).endpoints());
         endpoints.add(Endpoint.get("/api/v1/status", Role.VIEWER, call -> status()));
         endpoints.add(Endpoint.get("/api/v1/actors", Role.VIEWER, call -> actors()));

@@ -26,7 +26,8 @@ public enum ErrorCode {
     DISK_FULL("STEEL-3032", 507, "No space for the upload"),
     WRONG_CONTENT("STEEL-3033", 422, "The content does not match its hash"),
     UPLOAD_CONFLICT("STEEL-3034", 409, "The upload's state forbids it"),
-    HISTORY_REFUSED("STEEL-3040", 409, "The run's steps cannot be used like this");
+    HISTORY_REFUSED("STEEL-3040", 409, "The run's steps cannot be used like this"),
+    NO_SUCH_ALERT("STEEL-3050", 404, "No such alert");
 
     private final String number;
     private final int status;

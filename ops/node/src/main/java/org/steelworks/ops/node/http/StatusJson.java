@@ -48,6 +48,7 @@ public final class StatusJson {
             List<Worker> workers,
             List<ObjectNode> jobs,
             List<ObjectNode> attention,
+            List<ObjectNode> acknowledged,
             List<Node> nodes,
             List<MissingNode> missingNodes,
             List<EphemeralNode> ephemeralNodes,
@@ -161,7 +162,8 @@ public final class StatusJson {
                 map(snapshot.members(), StatusJson::member),
                 map(snapshot.workers(), StatusJson::worker),
                 map(snapshot.jobs(), job -> summary(snapshot, job)),
-                map(snapshot.alerts(), StatusJson::alert),
+                map(snapshot.openAlerts(), StatusJson::alert),
+                map(snapshot.acknowledgedAlerts(), StatusJson::alert),
                 map(
                         snapshot.nodes(),
                         node -> node(node, addresses.get(node.node()), otherBuilds.contains(node.node()))),
@@ -216,6 +218,7 @@ public final class StatusJson {
     public static ObjectNode alert(Alert alert) {
         ObjectNode entry = Mappers.JSON
                 .createObjectNode()
+                .put("id", alert.id())
                 .put("kind", alert.kind().key())
                 .put("severity", lowercaseName(alert.kind().severity()))
                 .put("subject", alert.subject())
@@ -223,6 +226,10 @@ public final class StatusJson {
                 .put("message", AlertMessages.ENGLISH.description(alert))
                 .put("reason", alert.detail().english())
                 .put("hint", AlertMessages.ENGLISH.advice(alert));
+        if (!alert.isOpen()) {
+            entry.put("acknowledged_by", alert.acknowledgement().by())
+                    .put("acknowledged_at", time(alert.acknowledgement().atMs()));
+        }
         return ReasonJson.put(entry, alert.detail());
     }
 

@@ -221,7 +221,7 @@ public final class Meters implements StepListener {
     /** Updates the cluster gauges from the snapshot, and returns all meters in the Prometheus text format. */
     public synchronized String scrape(ClusterSnapshot snapshot) {
         cluster(snapshot);
-        alerts(snapshot.alerts());
+        alerts(snapshot);
         nodes(snapshot.nodes());
         actors(snapshot.actors());
         HealthGauges.of(snapshot).forEach(gauge -> setGauge(gauge.name(), gauge.description(), gauge.rows()));
@@ -268,13 +268,24 @@ public final class Meters implements StepListener {
         setGauge("steel.workers", "Workers by node and state", workers);
     }
 
-    private void alerts(List<Alert> alerts) {
+    private static Map<Tags, Double> countByKind(List<Alert> alerts) {
         Map<Tags, Double> kinds = new HashMap<>();
         for (Alert.Kind kind : Alert.Kind.values()) {
             kinds.put(kind(kind), 0.0);
         }
         alerts.forEach(alert -> kinds.merge(kind(alert.kind()), 1.0, Double::sum));
-        setGauge("steel.attention", "Problems that need an operator's attention now", kinds);
+        return kinds;
+    }
+
+    private void alerts(ClusterSnapshot snapshot) {
+        setGauge(
+                "steel.attention",
+                "Problems that need an operator's attention now",
+                countByKind(snapshot.openAlerts()));
+        setGauge(
+                "steel.acknowledged",
+                "Problems that an operator has acknowledged",
+                countByKind(snapshot.acknowledgedAlerts()));
         PeerSuspicion suspicion = peers.get();
         Map<Tags, Double> phi = new HashMap<>();
         if (suspicion != null) {

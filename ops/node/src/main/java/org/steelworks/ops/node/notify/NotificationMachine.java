@@ -63,9 +63,12 @@ final class NotificationMachine {
         }
     }
 
-    /** Takes all current alerts. */
+    /** Takes all current alerts. Several of one kind and subject count as one, which is open while any of them is. */
     void alerts(List<Alert> alerts, long nowMs) {
-        for (Alert alert : alerts) {
+        Map<Key, Alert> current = new LinkedHashMap<>();
+        alerts.forEach(alert -> current.merge(
+                new Key(alert.kind(), alert.subject()), alert, (first, other) -> first.isOpen() ? first : other));
+        for (Alert alert : current.values()) {
             boolean normalAtStart =
                     alert.kind() == Alert.Kind.NO_SCHEDULER || alert.kind() == Alert.Kind.CONTROL_NODES_MISSING;
             if (normalAtStart && nowMs - startMs < STARTUP_GRACE_MS) {
@@ -75,8 +78,11 @@ final class NotificationMachine {
             Active before = active.get(key);
             active.put(key, new Active(alert, nowMs, sender || (before != null && before.ownedHere())));
             boolean oldFailure = alert.kind() == Alert.Kind.JOB_FAILED && alert.sinceMs() < startMs;
-            if (before == null && !oldFailure) {
+            if (alert.isOpen()
+                    && (before == null ? !oldFailure : !before.alert().isOpen())) {
                 emit(Notifications.raised(alert, nowMs), sender);
+            } else if (!alert.isOpen() && before != null && before.alert().isOpen()) {
+                emit(Notifications.acknowledged(alert, nowMs), sender);
             }
         }
         for (var entries = active.values().iterator(); entries.hasNext(); ) {

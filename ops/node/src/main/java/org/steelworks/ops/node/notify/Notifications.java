@@ -36,6 +36,14 @@ public final class Notifications {
                 StatusJson.alert(alert));
     }
 
+    static Notification acknowledged(Alert alert, long nowMs) {
+        return new Notification(
+                Type.ALERT_ACKNOWLEDGED,
+                nowMs,
+                "Acknowledged by " + alert.acknowledgement().by() + ": " + AlertMessages.ENGLISH.description(alert),
+                StatusJson.alert(alert));
+    }
+
     static Notification jobEnded(JobView job) {
         String name = job.name().isEmpty() ? "" : " (" + job.name() + ")";
         String text = "Job " + job.id().value() + name + " " + key(job.state()) + progress(job)

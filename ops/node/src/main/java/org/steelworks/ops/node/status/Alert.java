@@ -1,6 +1,11 @@
 package org.steelworks.ops.node.status;
 
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
 import java.util.List;
+import java.util.TreeSet;
+import org.steelworks.core.alert.Acknowledgement;
+import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.Keyed;
 
@@ -14,6 +19,7 @@ import org.steelworks.core.spec.Keyed;
  * @param detail the cause as it was reported, possibly empty
  * @param variant selects the texts that fit the subject's present state
  * @param jobs the jobs whose results this problem makes doubtful
+ * @param acknowledgement null while the alert is open
  */
 public record Alert(
         Kind kind,
@@ -22,10 +28,24 @@ public record Alert(
         List<String> arguments,
         Reason detail,
         Variant variant,
-        List<String> jobs) {
+        List<String> jobs,
+        Acknowledgement acknowledgement) {
+    private static final int ID_LENGTH = 12;
+
     public Alert {
         arguments = List.copyOf(arguments);
         jobs = List.copyOf(jobs);
+    }
+
+    public Alert(
+            Kind kind,
+            String subject,
+            long sinceMs,
+            List<String> arguments,
+            Reason detail,
+            Variant variant,
+            List<String> jobs) {
+        this(kind, subject, sinceMs, arguments, detail, variant, jobs, null);
     }
 
     public Alert(Kind kind, String subject, long sinceMs, List<String> arguments, Reason detail) {
@@ -33,7 +53,43 @@ public record Alert(
     }
 
     Alert since(long ms) {
-        return new Alert(kind, subject, ms, arguments, detail, variant, jobs);
+        return new Alert(kind, subject, ms, arguments, detail, variant, jobs, acknowledgement);
+    }
+
+    public Alert with(Acknowledgement seen) {
+        return new Alert(kind, subject, sinceMs, arguments, detail, variant, jobs, seen);
+    }
+
+    /** Whether nobody has acknowledged it. */
+    public boolean isOpen() {
+        return acknowledgement == null;
+    }
+
+    /**
+     * Identifies the problem alike on every control node, and after a restart. A condition that ends and returns has the same
+     * id, so {@link Acknowledgements} watches for its end.
+     */
+    public String id() {
+        MessageDigest digest = Sha256.digest();
+        digest.update(String.join("\n", kind.key(), subject, occurrence()).getBytes(StandardCharsets.UTF_8));
+        return Sha256.hex(digest).substring(0, ID_LENGTH);
+    }
+
+    /** What tells two problems of one kind and subject apart. It leaves out figures that drift, such as free space. */
+    private String occurrence() {
+        return switch (kind) {
+            case JOURNAL_WENT_BACK,
+                    GPU_ERRORS,
+                    CONTROL_NODES_MISSING,
+                    CERTIFICATE_ENDS,
+                    WORKERS_REFUSED,
+                    WORKER_SLOW,
+                    LINK_SLOW -> String.join("\n", arguments);
+            case DISK_FULL, DISK_LOW, SHARED_MEMORY_FULL -> arguments.get(1);
+            case JOB_WAITS, JOB_REPEATS -> detail.code();
+            case RESULTS_DOUBTFUL -> String.join("\n", new TreeSet<>(jobs));
+            default -> kind.isDated() ? Long.toString(sinceMs) : "";
+        };
     }
 
     /** Whether the alert is about a job, or about a worker's effect on it. */
@@ -122,6 +178,21 @@ public record Alert(
 
         public Severity severity() {
             return severity;
+        }
+
+        /** Whether it reports something that is over, so that an acknowledgement settles it. */
+        public boolean isPast() {
+            return this == JOURNAL_WENT_BACK || this == JOB_FAILED || this == STEPS_SKIPPED;
+        }
+
+        /** Whether its start is a recorded time, instead of the time at which a control node noticed it. */
+        boolean isDated() {
+            return isPast() || this == WORKER_FAULTY || this == WORKER_EXCLUDED || this == AUDIT_DISPUTED;
+        }
+
+        /** The journal stores acknowledgements, so it must be writable. */
+        public boolean canBeAcknowledged() {
+            return this != NO_SCHEDULER && this != SCHEDULER_REFUSES;
         }
     }
 }

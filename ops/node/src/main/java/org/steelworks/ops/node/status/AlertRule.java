@@ -88,14 +88,17 @@ final class AlertRule {
 
     /**
      * Returns the alerts in {@code current}, keeping the earlier start time of those that were already in {@code before}.
+     * A recorded start time stays as it is.
      */
     static List<Alert> withOriginalStartTimes(List<Alert> before, List<Alert> current) {
         Map<Map.Entry<Kind, String>, Long> sinceMs = new HashMap<>();
         before.forEach(alert -> sinceMs.merge(Map.entry(alert.kind(), alert.subject()), alert.sinceMs(), Math::min));
         return current.stream()
-                .map(alert -> alert.since(Math.min(
-                        alert.sinceMs(),
-                        sinceMs.getOrDefault(Map.entry(alert.kind(), alert.subject()), Long.MAX_VALUE))))
+                .map(alert -> alert.kind().isDated()
+                        ? alert
+                        : alert.since(Math.min(
+                                alert.sinceMs(),
+                                sinceMs.getOrDefault(Map.entry(alert.kind(), alert.subject()), Long.MAX_VALUE))))
                 .toList();
     }
 

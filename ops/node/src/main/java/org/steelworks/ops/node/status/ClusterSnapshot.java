@@ -24,7 +24,7 @@ import org.steelworks.ops.platform.machine.NodeFigures;
  * @param events the recent events, newest first
  * @param nodes the resource usage of the nodes, sorted by name
  * @param runs the observed history of unfinished jobs, by id
- * @param alerts the alerts, most severe first
+ * @param alerts the alerts, most severe first, including the acknowledged ones
  * @param missing the nodes that are not members although they never left, sorted by name
  * @param ephemeral the ephemeral machines that are enrolled, sorted by name
  * @param health the last hour, from which {@link SupervisionTree} is built
@@ -85,6 +85,14 @@ public record ClusterSnapshot(
                 List.of(),
                 ControlPlane.UNKNOWN,
                 Map.of());
+    }
+
+    public List<Alert> openAlerts() {
+        return alerts.stream().filter(Alert::isOpen).toList();
+    }
+
+    public List<Alert> acknowledgedAlerts() {
+        return alerts.stream().filter(alert -> !alert.isOpen()).toList();
     }
 
     /** The names of the ephemeral machines that are enrolled and are not members. */

@@ -66,8 +66,10 @@ final class ControlAlerts {
                     case RECOVERED -> Alert.Variant.USUAL;
                     case NODE_RESTORED -> Alert.Variant.INTACT;
                 };
+        // No text has this argument. It makes each new sign a new alert.
+        List<String> lastSign = List.of(Long.toString(recovery.updatedMs()));
         return new Alert(
-                Kind.JOURNAL_WENT_BACK, "", recovery.foundMs(), List.of(), recovery.reason(), variant, List.of());
+                Kind.JOURNAL_WENT_BACK, "", recovery.foundMs(), lastSign, recovery.reason(), variant, List.of());
     }
 
     private static Alert of(Kind kind, String node, long sinceMs, String cause) {

@@ -18,12 +18,14 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+import org.steelworks.core.alert.Acknowledgement;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
@@ -144,6 +146,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     private final BoundedTable<NodeFigures> nodes = new BoundedTable<>(MAX_NODES, figures -> false);
     private final BoardHistory history;
     private final HealthHistory health = new HealthHistory(MAX_NODES + MAX_ACTORS + MAX_WORKERS);
+    private final Acknowledgements acknowledgements = new Acknowledgements();
     private final NodeRoster roster;
     private final ActorRef<RosterFile.Content> rosterFile;
     private Set<ActorRef<Command>> boards = Set.of();
@@ -349,6 +352,9 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         history.journal(notice.journal());
         history.scheduler(new ClusterFacts.Scheduler(
                 clock.millis(), node, notice.accepting(), notice.reason(), notice.sinceMs()));
+        if (acknowledgements.onNotice(notice, clock.millis())) {
+            updateAlerts();
+        }
         return this;
     }
 
@@ -359,13 +365,28 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         if (rosterBroadcastPending) {
             broadcastRoster();
         }
+        updateAlerts();
+        return this;
+    }
+
+    private void updateAlerts() {
         List<Alert> before = alerts;
         List<Alert> current = alerts();
         alerts = current;
         if (!alertKeys(current).equals(alertKeys(before))) {
-            publish(Subject.ATTENTION, "", current);
+            publish(
+                    Subject.ATTENTION,
+                    "",
+                    current.stream().filter(Alert::isOpen).toList());
         }
-        return this;
+        List<Acknowledgement> ended = acknowledgements.ended();
+        if (!ended.isEmpty() && history.control(clock.millis()).accepting()) {
+            // The node passes this on to the scheduler. It is repeated until a notice lacks them.
+            ActorSystem<Void> system = getContext().getSystem();
+            system.eventStream()
+                    .tell(new EventStream.Publish<>(
+                            new JobScheduler.Acknowledge(List.of(), ended, system.ignoreRef())));
+        }
     }
 
     private void sampleHealth() {
@@ -394,6 +415,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                         + alert.subject()
                         + alert.detail()
                         + alert.variant()
+                        + alert.acknowledgement()
                         + alert.jobs().size())
                 .toList();
     }
@@ -408,7 +430,10 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                 workers.sorted(Comparator.comparing(WorkerView::id)),
                 jobs.inOrder(),
                 now);
-        return AlertRule.withOriginalStartTimes(alerts, AlertRule.decide(facts, now));
+        return acknowledgements.apply(
+                AlertRule.withOriginalStartTimes(alerts, AlertRule.decide(facts, now)),
+                facts.control().accepting(),
+                now);
     }
 
     private Behavior<Command> onActorChanged(ActorChanged changed) {

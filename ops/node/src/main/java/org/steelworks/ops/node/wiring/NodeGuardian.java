@@ -190,6 +190,7 @@ record NodeGuardian(
                 ActorHealth.blockingProps());
         system.eventStream()
                 .tell(new EventStream.Subscribe<>(JobScheduler.RevocationsRestored.class, scheduler.narrow()));
+        system.eventStream().tell(new EventStream.Subscribe<>(JobScheduler.Acknowledge.class, scheduler.narrow()));
         if (settings.roles().contains("data")) {
             context.spawn(JoinedNode.unitHost(config, ChildUnits.of(TaskSettings.from(config))), "unit-host");
         }

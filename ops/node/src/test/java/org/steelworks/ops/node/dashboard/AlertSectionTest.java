@@ -7,7 +7,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.steelworks.core.alert.Acknowledgement;
 import org.steelworks.core.html.Html;
+import org.steelworks.core.node.ClusterView;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.node.status.Alert;
 import org.steelworks.ops.node.status.ClusterSnapshot;
@@ -44,6 +47,42 @@ class AlertSectionTest {
             assertThat(page).contains("data-kind=\"" + kind.key()).doesNotContain("a<b");
             assertThat(page).contains(language == Language.ZH ? "已按要求终止" : "killed on request");
         }
+    }
+
+    @Test
+    void shouldShowTheAllClearAboveAnAcknowledgedEventButNotAboveAnAcknowledgedCondition() {
+        Acknowledgement seen = new Acknowledgement("id", "<ada>", 7);
+        Alert failed = new Alert(Alert.Kind.JOB_FAILED, "x", 5, List.of("a", "b"), Reason.NONE).with(seen);
+        Alert lost = new Alert(Alert.Kind.NODE_LOST, "x", 5, List.of("a"), Reason.NONE).with(seen);
+
+        assertThat(OverviewPage.render(Language.EN, cluster(failed), PageRequest.EMPTY))
+                .contains("Nothing needs attention", "Acknowledged by &lt;ada&gt;")
+                .doesNotContain("data-kind=", "/api/v1/alerts");
+        assertThat(OverviewPage.render(Language.EN, cluster(failed, lost), PageRequest.EMPTY))
+                .contains("an acknowledged problem remains", "Acknowledged alerts: 2")
+                .doesNotContain("Nothing needs attention");
+    }
+
+    @Test
+    void shouldNotShowTheAllClearAboveARedCounter() {
+        ClusterView.Member frozen =
+                new ClusterView.Member("pekko://steel@127.0.0.1:1", "node-2", List.of("gpu"), "up", false);
+        ClusterSnapshot snapshot = new ClusterSnapshot(
+                9,
+                0,
+                List.of(frozen),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                Map.of(),
+                List.of(),
+                List.of());
+
+        assertThat(ClusterPage.render(Language.EN, snapshot, PageRequest.EMPTY))
+                .contains("Nodes with a problem right now: node-2.")
+                .doesNotContain("Nothing needs attention");
     }
 
     @Test

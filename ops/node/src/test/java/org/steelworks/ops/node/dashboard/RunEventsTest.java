@@ -1,6 +1,5 @@
 package org.steelworks.ops.node.dashboard;
 
-import org.steelworks.ops.node.status.EventTone;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -15,6 +14,7 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.node.status.EventTone;
 import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.SampleCluster;
 
@@ -28,8 +28,11 @@ class RunEventsTest {
 
     @Test
     void shouldListWarningsApartFromRoutineEvents() {
-        assertThat(List.of("warning", "input_changed", "kernels", "text_dropped")).allMatch(EventTone::isNotable);
-        assertThat(List.of("examples", "planned", "stopping")).map(EventTone::of).containsOnly(EventTone.CALM);
+        assertThat(List.of("warning", "input_changed", "kernels", "text_dropped"))
+                .allMatch(EventTone::isNotable);
+        assertThat(List.of("examples", "planned", "stopping"))
+                .map(EventTone::of)
+                .containsOnly(EventTone.CALM);
     }
 
     @Test

@@ -89,6 +89,7 @@ class RoleTableTest {
             operator  POST /api/v1/workers/{worker}/drain
             operator  POST /api/v1/nodes/{node}/drain
             operator  POST /api/v1/nodes/{node}/dismiss
+            operator  POST /api/v1/alerts/acknowledge
             submitter GET /api/v1/uploads
             submitter POST /api/v1/uploads
             submitter GET /api/v1/uploads/in-place

@@ -34,6 +34,7 @@ import org.apache.pekko.stream.Materializer;
 import org.steelworks.core.database.JournalSchema;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.job.JobView;
@@ -136,6 +137,10 @@ public final class RunningServer implements AutoCloseable {
                 Clock.systemUTC(),
                 () -> false,
                 UnaryOperator.identity()));
+        kit.system()
+                .eventStream()
+                .tell(new org.apache.pekko.actor.typed.eventstream.EventStream.Subscribe<>(
+                        JobScheduler.Acknowledge.class, scheduler.narrow()));
         board = kit.spawn(StatusBoard.create(boardClock, "node-1", folder));
         tokens = Tokens.open(folder, Clock.systemUTC(), new SecureRandom());
         admin = Files.readString(tokens.tokenFile()).strip();
@@ -240,8 +245,14 @@ public final class RunningServer implements AutoCloseable {
         return HttpRequest.newBuilder(URI.create(url() + path)).timeout(Duration.ofSeconds(20));
     }
 
-    HttpResponse<String> get(String path) throws IOException, InterruptedException {
+    public HttpResponse<String> get(String path) throws IOException, InterruptedException {
         return send(request(path).header("Authorization", "Bearer " + admin));
+    }
+
+    /** Creates a token, and returns its secret. */
+    public String newToken(String name, Role role) throws IOException {
+        return tokens.create(new JobOwner(name, 0, 0), role, Duration.ofDays(1), "admin")
+                .token();
     }
 
     /** Makes the recipe check report these missing files, so that later submissions are refused. */

@@ -7,6 +7,7 @@ import static org.steelworks.ops.remote.webhook.Notification.Type.ALERT_RAISED;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.steelworks.core.alert.Acknowledgement;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
@@ -65,6 +66,26 @@ class NotificationMachineTest {
 
         assertThat(sent).extracting(Notification::type).containsExactly(ALERT_RAISED, ALERT_CLEARED, ALERT_RAISED);
         assertThat(sent.get(0).text()).startsWith("Urgent: The disk of n1 is full: 9 MB left at /data. Delete");
+    }
+
+    @Test
+    void shouldReportAnAcknowledgementAndANewOccurrenceButNotRaiseAnAcknowledgedAlert() {
+        Alert open = diskFull("9 MB").get(0);
+        Alert seen = open.with(new Acknowledgement(open.id(), "ada", 1));
+        machine.role(true, START_MS);
+
+        machine.alerts(List.of(seen), 2_000);
+        assertThat(sent).isEmpty();
+        machine.alerts(List.of(seen, open), 4_000);
+        machine.alerts(List.of(open, seen), 6_000);
+        machine.alerts(List.of(seen), 8_000);
+        machine.alerts(List.of(seen), 30_000);
+        machine.alerts(List.of(), 50_000);
+
+        assertThat(sent)
+                .extracting(Notification::type)
+                .containsExactly(ALERT_RAISED, Notification.Type.ALERT_ACKNOWLEDGED, ALERT_CLEARED);
+        assertThat(sent.get(1).text()).startsWith("Acknowledged by ada: The disk of n1 is full");
     }
 
     @Test

@@ -334,7 +334,8 @@ class StatusBoardActorTest {
                     Reason.plain("no room"),
                     START_MS,
                     DeviceReport.EMPTY,
-                    SchedulerNotice.Journal.UNKNOWN)));
+                    SchedulerNotice.Journal.UNKNOWN,
+                    null)));
             return found;
         });
         assertThat(next(queue).value())

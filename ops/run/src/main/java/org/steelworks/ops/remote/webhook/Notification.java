@@ -15,6 +15,7 @@ public record Notification(Type type, long timeMs, String text, JsonNode subject
     public enum Type implements Keyed {
         ALERT_RAISED,
         ALERT_CLEARED,
+        ALERT_ACKNOWLEDGED,
         JOB_ENDED
     }
 }

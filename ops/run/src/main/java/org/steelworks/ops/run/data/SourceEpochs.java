@@ -1,11 +1,11 @@
 package org.steelworks.ops.run.data;
 
-import org.steelworks.data.finetune.row.ReportLine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.data.finetune.row.ReportLine;
 
 /** The number of passes (epochs) that a run makes through each source of its training data. */
 public record SourceEpochs(List<Passes> sources) {

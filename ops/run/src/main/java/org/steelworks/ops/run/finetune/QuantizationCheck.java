@@ -1,6 +1,5 @@
 package org.steelworks.ops.run.finetune;
 
-import org.steelworks.core.reason.ReasonCode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -11,8 +10,6 @@ import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.huggingface.Nf4Source;
 import org.steelworks.checkpoint.huggingface.WeightSource;
@@ -20,6 +17,7 @@ import org.steelworks.core.model.Nf4Layout;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;

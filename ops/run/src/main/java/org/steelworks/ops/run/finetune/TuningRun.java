@@ -1,7 +1,5 @@
 package org.steelworks.ops.run.finetune;
 
-import java.util.ArrayList;
-import org.steelworks.data.finetune.row.ReportLine;
 import static org.steelworks.core.json.Mappers.JSON;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -9,6 +7,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -32,6 +31,7 @@ import org.steelworks.data.finetune.example.ExampleRows;
 import org.steelworks.data.finetune.example.RowsProgress;
 import org.steelworks.data.finetune.example.RowsReport;
 import org.steelworks.data.finetune.example.RowsRequest;
+import org.steelworks.data.finetune.row.ReportLine;
 import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.ops.run.data.SourceEpochs;
 import org.steelworks.ops.run.identity.InputRecord;

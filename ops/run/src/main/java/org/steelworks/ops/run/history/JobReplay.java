@@ -1,11 +1,11 @@
 package org.steelworks.ops.run.history;
 
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.List;
-import org.steelworks.data.finetune.row.ReportLine;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.data.finetune.row.ReportLine;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.run.replay.Replay;
 
