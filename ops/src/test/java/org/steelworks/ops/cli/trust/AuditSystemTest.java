@@ -1,14 +1,14 @@
 package org.steelworks.ops.cli.trust;
 
-import java.util.regex.Pattern;
-import java.util.List;
-import java.time.Duration;
-import com.fasterxml.jackson.databind.JsonNode;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -119,6 +119,11 @@ class AuditSystemTest {
                 .toList();
         assertThat(commands).containsExactly("ledger verify " + finished + " --from 1 --to 12", "resume " + finished);
         assertThat(nodes.ok((Object[]) commands.get(0).split(" "))).contains("to 12 repeat the ledger");
+        // A job that has not succeeded is advised to fork.
+        String again = nodes.ok("fork", finished, "--at", 0, "--dir", dir.resolve("again"));
+        nodes.awaitJob(again, "succeeded", ".*");
+        awaitTrust(again, "trust_audited");
+        assertThat(new TrainedRun(dir.resolve("again")).hash(12)).isEqualTo(hash);
         nodes.ok((Object[]) commands.get(1).split(" "));
         nodes.awaitJob(finished, "succeeded", ".*");
         awaitTrust(finished, "trust_audited");
@@ -127,10 +132,6 @@ class AuditSystemTest {
 
         awaitTrust(fork, "trust_start_revoked");
         assertThat(nodes.steel("resume", fork).err()).contains("cannot repair its own start");
-        String again = nodes.ok("fork", fork, "--at", 0, "--dir", dir.resolve("again"));
-        nodes.awaitJob(again, "succeeded", ".*");
-        awaitTrust(again, "trust_audited");
-        assertThat(new TrainedRun(dir.resolve("again")).hash(12)).isEqualTo(hash);
     }
 
     private static JsonNode awaitTrust(String id, String reasonCode) {
