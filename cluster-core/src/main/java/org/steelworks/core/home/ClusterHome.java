@@ -165,7 +165,7 @@ public final class ClusterHome {
 
     /** The base of the paths that the scheduler stores now. */
     public HomePaths paths() {
-        return sharesDatabase && !jobs.startsWith(node) ? HomePaths.ofJobs(jobs) : stored.paths();
+        return sharesDatabase ? HomePaths.ofJobs(jobs) : stored.paths();
     }
 
     // ---- copies

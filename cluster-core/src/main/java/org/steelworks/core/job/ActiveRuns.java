@@ -1,24 +1,25 @@
 package org.steelworks.core.job;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.core.health.ActorHealth;
+import org.steelworks.core.home.FolderCheck;
 import org.steelworks.core.hub.HubReference;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.core.schedule.MissingFolderRule;
 
 /**
  * Manages the runs of active jobs. It spawns them as children of the scheduler, forwards commands, and keeps their
@@ -33,26 +34,26 @@ final class ActiveRuns {
     private final ActorContext<JobScheduler.Command> context;
     private final RecipeReader recipes;
     private final RunLauncher launcher;
-    private final boolean sharedJournal;
+    private final JobPlaces places;
     private final Map<JobId, RunSlot> slots = new HashMap<>();
     private final Map<ActorRef<?>, JobId> jobByActor = new HashMap<>();
     private long lastRunNumber;
 
-    /** @param sharedJournal whether earlier runs may have been on another node */
     ActiveRuns(
-            ActorContext<JobScheduler.Command> context,
-            RecipeReader recipes,
-            RunLauncher launcher,
-            boolean sharedJournal) {
+            ActorContext<JobScheduler.Command> context, RecipeReader recipes, RunLauncher launcher, JobPlaces places) {
         this.context = context;
         this.recipes = recipes;
         this.launcher = launcher;
-        this.sharedJournal = sharedJournal;
+        this.places = places;
+    }
+
+    JobPlaces places() {
+        return places;
     }
 
     /**
-     * Starts a job's run. It reports {@link RunUpdate.Failed} if the recipe is no longer readable or the run's files
-     * are on another node.
+     * Starts a job's run. It reports {@link RunUpdate.Failed} if the recipe is no longer readable or its {@link FolderCheck}
+     * finds an obstacle.
      *
      * @param resume whether the folder may contain earlier progress
      * @param restarts the number of restarts without progress beyond {@code stepAtRestart}
@@ -70,9 +71,10 @@ final class ActiveRuns {
             return Behaviors.same();
         }));
         boolean confined = JobOwner.isConfined(job.owner());
+        Optional<FolderCheck> check = places.check(table, job);
         Behavior<RunCommand> run = RecipeReadResult.readThen(
                 launcher.recipeThreads(),
-                () -> resume ? recipeToResume(job) : recipe(job),
+                () -> recipeToStart(job, resume, check, updates),
                 reading -> reading.errorMessage() != null
                         ? failed(job, reading.errorMessage(), updates)
                         : launcher.launch(new RunRequest(
@@ -154,16 +156,29 @@ final class ActiveRuns {
         return job.arithmetic().poolsValidation() ? recipe : AutoKeys.ofJobBeforePooling(recipe, dir);
     }
 
-    /** Like {@link #recipe}, once the job's folder is as new as any copy of it. */
-    private Recipe recipeToResume(Job job) throws IOException {
-        launcher.fetchFolder(Path.of(job.dir()));
-        String refusal = job.isTraining() && !Files.isDirectory(Path.of(job.dir()))
-                ? MissingFolderRule.refusal(job.dir(), job.step(), sharedJournal)
-                : "";
-        if (!refusal.isEmpty()) {
-            throw new IOException(refusal);
+    /** Like {@link #recipe}, once the job's folder is as new as any copy of it, and may be used. */
+    private Recipe recipeToStart(Job job, boolean resume, Optional<FolderCheck> check, ActorRef<RunUpdate> updates)
+            throws IOException {
+        if (resume) {
+            launcher.fetchFolder(Path.of(job.dir()));
+        }
+        Reason obstacle = check.isPresent() ? check.get().obstacleAtStart() : Reason.NONE;
+        if (!obstacle.isEmpty()) {
+            // Only a run's first result counts, and this one keeps the reason's code.
+            updates.tell(new RunUpdate.Failed(job.step(), obstacle));
+            throw new IOException(obstacle.english());
         }
         return recipe(job);
+    }
+
+    private Recipe recipeToChange(Job job, Optional<FolderCheck> check) throws IOException {
+        if (check.isPresent()) {
+            Reason obstacle = check.get().sharedFolder().and(check.get().missingFolder());
+            if (!obstacle.isEmpty()) {
+                throw new IOException(obstacle.english());
+            }
+        }
+        return storedRecipe(job);
     }
 
     /** Reads the job's recipe, and lowers {@code cluster.workers.min} if the job was scaled below it. */
@@ -179,14 +194,16 @@ final class ActiveRuns {
      *
      * @return the actor that will answer
      */
-    ActorRef<?> changeData(Job job, long fence, RunCommand.ChangeData request) {
+    ActorRef<?> changeData(JobTable table, Job job, RunCommand.ChangeData request) {
         RunSlot slot = slots.get(job.id());
         if (slot != null && slot.isAlive()) {
             slot.actor().tell(request);
             return slot.actor();
         }
+        long fence = table.fence();
+        Optional<FolderCheck> check = places.check(table, job);
         return context.spawnAnonymous(
-                RecipeReadResult.<Void>readThen(launcher.recipeThreads(), () -> storedRecipe(job), reading -> {
+                RecipeReadResult.<Void>readThen(launcher.recipeThreads(), () -> recipeToChange(job, check), reading -> {
                     if (reading.errorMessage() != null) {
                         refuse(request, reading.errorMessage());
                         return Behaviors.stopped();

@@ -82,10 +82,12 @@ final class Allocator {
      * journalled. A request to pause is not journalled, because the next scheduler comes to the same decision.
      */
     List<JobEvent> decide(JobTable table) {
+        Map<JobId, Reason> waiting = new HashMap<>(runs.places().obstacles());
+        waiting.keySet().removeIf(id -> table.find(id) == null || table.find(id).state() != JobState.QUEUED);
         known.keySet()
                 .removeIf(id -> table.find(id) == null || table.find(id).state().ended());
         List<Demand> jobs = table.all().stream()
-                .filter(job -> !job.state().ended())
+                .filter(job -> !job.state().ended() && !waiting.containsKey(job.id()))
                 .map(job -> demand(table, job))
                 .toList();
         List<Demand> running = jobs.stream().filter(job -> job.run() != null).toList();
@@ -105,6 +107,7 @@ final class Allocator {
         waitsForTime |=
                 settling || !grants.deferred().isEmpty() || !grants.paused().isEmpty();
         List<JobEvent> events = explainKinds(table, jobs, grants.reasons());
+        grants.reasons().putAll(waiting);
         watch.waitReasons(grants.reasons());
         running.forEach(job -> prepareChange(job, grants));
         events.addAll(events(table, grants));

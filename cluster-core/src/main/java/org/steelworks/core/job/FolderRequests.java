@@ -14,6 +14,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.steelworks.core.home.FolderCheck;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.jobfiles.FolderDeletion;
@@ -96,7 +97,7 @@ final class FolderRequests {
     }
 
     /** Deletes the files before the job, so that an interrupted deletion can be repeated. */
-    void delete(JobTable table, JobScheduler.Delete request) {
+    void delete(JobTable table, JobScheduler.Delete request, Optional<FolderCheck> check) {
         Job job = table.find(request.job());
         if (!job.ownsFolder()
                 && !Path.of(job.dir()).equals(jobsDir.resolve(job.id().value()))) {
@@ -115,12 +116,20 @@ final class FolderRequests {
             return;
         }
         FolderDeletion deletion = new FolderDeletion(job.folder(), others, List.copyOf(adding), jobsDir, addedData);
+        // The deletion of a pipeline takes the folders of its stages along.
+        boolean wasDeleted = table.deletedJobs().stream()
+                .map(table::record)
+                .anyMatch(
+                        other -> other.deletion().files() && Path.of(job.dir()).startsWith(other.dir()));
         Deleting inProgress = new Deleting(job.dir(), new CompletableFuture<>());
         deleting.add(inProgress);
         Daemons.start("steel-delete", () -> {
             JobAnswer refusal = null;
             List<String> kept = List.of();
             try {
+                if (check.isPresent()) {
+                    check.get().requireDeletable(wasDeleted);
+                }
                 kept = deletion.run();
             } catch (IOException | RuntimeException e) {
                 refusal = new JobAnswer.Refused(

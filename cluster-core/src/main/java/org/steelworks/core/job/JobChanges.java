@@ -138,7 +138,9 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         JobEvent.Submitted event = ((SubmitRule.New) outcome).event();
         Job earlier = lastJobInDir(table, event.dir());
         boolean ownsFolder = isEmpty(Path.of(event.dir())) || (earlier != null && earlier.ownsFolder());
-        return new ChangeRule.Change(Job.of(event, 0), event.inFolder(ownsFolder, null), null);
+        Job job = Job.of(event, 0);
+        return new ChangeRule.Change(
+                job, event.inFolder(ownsFolder, JobPlaces.homeOfNewJob(launcher, job.folder())), null);
     }
 
     private static boolean isEmpty(Path folder) {

@@ -2,6 +2,7 @@ package org.steelworks.core.job;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -23,6 +24,15 @@ public record JobInputs(List<String> reads, List<String> writes, List<String> hu
     /** Returns a copy that also allows reading and writing a folder, such as that of a stage's pipeline. */
     public JobInputs with(Path folder) {
         return new JobInputs(with(reads, folder), with(writes, folder), hubModels, programs);
+    }
+
+    JobInputs withPaths(UnaryOperator<String> change) {
+        UnaryOperator<List<String>> all = paths -> paths.stream().map(change).toList();
+        return new JobInputs(
+                all.apply(reads),
+                all.apply(writes),
+                hubModels,
+                programs.stream().map(all).toList());
     }
 
     private static List<String> with(List<String> paths, Path folder) {

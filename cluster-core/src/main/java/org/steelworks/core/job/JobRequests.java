@@ -216,7 +216,7 @@ final class JobRequests {
                 // A run writes its last plots while its actor stops.
                 CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS).execute(() -> self.tell(delete));
             } else {
-                folders.delete(table, delete);
+                folders.delete(table, delete, runs.places().check(table, accepted.job()));
             }
         } else {
             accept(request, accepted.job(), accepted.event(), accepted.commandAfterCommit());
@@ -243,7 +243,10 @@ final class JobRequests {
                         runs.find(id).hold().release();
                     } else if (event instanceof JobEvent.Resumed) {
                         runs.remove(id);
-                    } else if (event instanceof JobEvent.Stopped && before.isPaused() && before.isTraining()) {
+                    } else if (event instanceof JobEvent.Stopped
+                            && before.isPaused()
+                            && before.isTraining()
+                            && !runs.places().isShared(table).test(before)) {
                         changes.launcher().stoppedWhilePaused(id, Path.of(before.dir()), table.fence());
                     }
                     restartIfScaledBelowMinimum(id);
@@ -287,7 +290,7 @@ final class JobRequests {
                     "a job of kind " + job.kind() + " does not train",
                     "Change the data of a training job");
         } else {
-            return runs.changeData(job, table.fence(), request);
+            return runs.changeData(table, job, request);
         }
         return null;
     }

@@ -10,8 +10,10 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -148,16 +150,21 @@ final class JobReviews {
         }
         if (!batch.isEmpty()) {
             reviewing = true;
-            launcher.recipeThreads().execute(() -> scheduler.tell(review(batch, known)));
+            Predicate<Job> isShared = runs.places().isShared(table);
+            launcher.recipeThreads().execute(() -> scheduler.tell(review(batch, known, isShared)));
         }
     }
 
     /** Blocks on disk I/O. */
-    private Reviewed review(List<Job> batch, List<Finding> known) {
+    private Reviewed review(List<Job> batch, List<Finding> known, Predicate<Job> isShared) {
         Reviewed reviewed = new Reviewed(batch, new HashMap<>(), new HashMap<>());
         for (Job job : batch) {
             try {
-                launcher.review(Path.of(job.dir()), known).ifPresent(review -> {
+                Path dir = Path.of(job.dir());
+                Optional<RunLauncher.Review> result = isShared.test(job)
+                        ? launcher.assess(dir, known).map(trust -> new RunLauncher.Review(trust, true))
+                        : launcher.review(dir, known);
+                result.ifPresent(review -> {
                     reviewed.results().put(job.id(), review.trust());
                     if (!review.stored()) {
                         reviewed.failures().put(job.id(), job.dir() + " is in use or cannot be written");

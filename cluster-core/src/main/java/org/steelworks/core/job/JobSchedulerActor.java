@@ -59,6 +59,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     private final JobSettings settings;
     private final Clock clock;
     private final boolean holdInterruptedJobs;
+    private final JobPlaces places;
     private final ActiveRuns runs;
     private final RunJournalEvents records;
     private final StartTracker startTracker;
@@ -97,8 +98,8 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         this.settings = settings;
         this.clock = clock;
         this.holdInterruptedJobs = holdInterruptedJobs.getAsBoolean();
-        this.runs =
-                new ActiveRuns(context, recipes, launcher, settings.database().shared());
+        this.places = new JobPlaces(launcher, settings.replicated(), clock);
+        this.runs = new ActiveRuns(context, recipes, launcher, places);
         this.records = new RunJournalEvents(runs, clock);
         this.startTracker = new StartTracker(runs, clock);
         this.devices = new DeviceKeeper(context, runs, clock);
@@ -169,6 +170,10 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 .onMessage(JobReviews.Reviewed.class, reviewed -> {
                     reviews.onReviewed(table, reviewed);
                     return reconcile();
+                })
+                .onMessage(JobPlaces.Probed.class, probed -> {
+                    queueChanged |= places.onProbed(table, runs, probed);
+                    return queueChanged ? reconcile() : this;
                 })
                 .onMessage(JobScheduler.Suspend.class, this::onSuspend)
                 .onMessage(JobScheduler.ShuttingDown.class, shutdown -> {
@@ -242,6 +247,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         // Requests are answered from the table, so it must not lack these events even for a moment.
         List<JobEvent> lost = recovery.onOpened(table, opened.hasGap(), held);
         lost.forEach(table::apply);
+        places.onRecordsLoaded(table);
         if (serving) {
             requests.onJournalOpened(table);
         }
@@ -296,6 +302,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                             recovered.report().reason());
         }
         deleted.forEach(watch::publishDeleted);
+        places.onRecordsLoaded(table);
         recoveredJobs(events).map(record -> new JobId(record.id())).forEach(id -> {
             Job job = table.find(id);
             if (job == null || !job.state().active() || job.state() == JobState.STOPPING) {
@@ -351,6 +358,9 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             allocator.announceWithoutJournal(table);
         }
         recovery.onTick();
+        if (serving && !suspending) {
+            places.probe(table, runs, getContext().getSelf());
+        }
         boolean devicesDue = devices.onTick();
         boolean journalDue = !journal.ready() || !recovery.isIdle() || journal.isSnapshotDue(table);
         return reviews.onTick() || devicesDue || journalDue || queueChanged ? reconcile() : this;
@@ -384,7 +394,11 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
      * change requests are handled last.
      */
     private Behavior<Command> reconcile() {
-        if (journal.isIdle() && !recover() && !serving && recovery.hasCompared()) {
+        if (journal.isIdle()
+                && !recover()
+                && recovery.hasCompared()
+                && !startWrite(places.nextMoves(table, watch::changed))
+                && !serving) {
             beginServing();
         }
         while (journal.ready()
@@ -449,7 +463,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 runs.remove(id);
             } else {
                 endedJobs.add(id);
-                events.add(event);
+                events.add(places.endOrWait(table, job, runs.find(id), event));
                 Trust trust = runs.find(id).trust();
                 if (trust != null && !trust.equals(table.trust(id))) {
                     events.add(new JobEvent.Assessed(table.fence(), clock.millis(), id.value(), trust));

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.steelworks.core.database.Database;
+import org.steelworks.core.home.ClusterHome;
 import org.steelworks.core.schedule.Policy;
 import org.steelworks.core.spec.Keyed;
 
@@ -125,6 +126,11 @@ public record JobSettings(
                     config.origin().description() + ": " + key + " is " + value + ", must be at least 1");
         }
         return value;
+    }
+
+    /** Whether the folder of jobs has gone since the last start. It is then not created, so that it can return. */
+    public boolean hasLostDir() {
+        return !database.shared() && ClusterHome.hasLostJobsFolder(database.nodeDir(), dir);
     }
 
     /** The folders in which this node keeps the journal's facts: its own, and that of the jobs if it is elsewhere. */

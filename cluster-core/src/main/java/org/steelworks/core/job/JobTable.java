@@ -21,6 +21,7 @@ import org.steelworks.core.alert.Acknowledgement;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceRecord;
 import org.steelworks.core.device.Trust;
+import org.steelworks.core.home.FolderCheck;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -382,7 +383,7 @@ final class JobTable {
         } else if (event instanceof JobEvent.Stopped stopped) {
             return stopped.step();
         }
-        return event instanceof JobEvent.Paused paused ? paused.step() : 0;
+        return event instanceof JobEvent.Paused paused && !FolderCheck.isObstacle(paused.cause()) ? paused.step() : 0;
     }
 
     // ---- records

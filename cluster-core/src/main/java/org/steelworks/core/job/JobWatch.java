@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.device.Trust;
+import org.steelworks.core.home.FolderCheck;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -133,12 +134,14 @@ final class JobWatch {
         Reason waitReason = slot == null ? Reason.NONE : slot.waitReason();
         boolean released = slot != null && slot.hasReleasedWorkers();
         Reason reason = job.reason();
-        if (job.state() == JobState.QUEUED) {
+        Reason obstacle = waitReasons.getOrDefault(job.id(), Reason.NONE);
+        if (job.state() == JobState.QUEUED && FolderCheck.isObstacle(obstacle)) {
+            reason = obstacle;
+        } else if (job.state() == JobState.QUEUED) {
             Reason wait =
                     shortage.isEmpty() ? waitReasons.getOrDefault(job.id(), ReasonCode.JOB_STARTS.of()) : shortage;
-            reason = job.isPaused() && shortage.isEmpty() && !reason.is(ReasonCode.PAUSED_FOR_KIND)
-                    ? reason.withDetail(wait)
-                    : wait;
+            boolean isOver = reason.is(ReasonCode.PAUSED_FOR_KIND) || FolderCheck.isObstacle(reason);
+            reason = job.isPaused() && shortage.isEmpty() && !isOver ? reason.withDetail(wait) : wait;
         } else if (slot != null && slot.crash() != null) {
             reason = ReasonCode.RESTART_PENDING.of();
         } else if (slot != null && slot.isPausing() && job.state() != JobState.STOPPING) {

@@ -6,12 +6,16 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.protocol.SlotProtocol;
+import org.steelworks.core.reason.Reason;
 
 /** A local message from the job scheduler to a run. A repeated command has no effect or is rejected as a duplicate. */
 public sealed interface RunCommand {
-    /** Returns whether {@code command} is a {@link Stop}, a {@link Suspend} or a {@link Pause}. */
+    /** Returns whether {@code command} is a {@link Stop}, a {@link Suspend}, a {@link Pause} or an {@link Abandon}. */
     static boolean isStopOrSuspend(RunCommand command) {
-        return command instanceof Stop || command instanceof Suspend || command instanceof Pause;
+        return command instanceof Stop
+                || command instanceof Suspend
+                || command instanceof Pause
+                || command instanceof Abandon;
     }
 
     /** Save a checkpoint and end with {@link RunUpdate.Stopped}. */
@@ -28,6 +32,9 @@ public sealed interface RunCommand {
      * that in {@link RunUpdate.Limits}, and continues.
      */
     record Pause() implements RunCommand {}
+
+    /** Release the workers and end at once with any result. Nothing can be saved, because the run's folder is gone. */
+    record Abandon(Reason reason) implements RunCommand {}
 
     /** A command that replaces the previous one of its class. Whoever starts a run later must repeat the latest ones. */
     sealed interface Setting extends RunCommand {}

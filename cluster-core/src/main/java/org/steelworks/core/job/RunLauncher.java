@@ -9,6 +9,7 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.core.device.Finding;
 import org.steelworks.core.device.Trust;
+import org.steelworks.core.home.FolderSite;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
@@ -38,6 +39,11 @@ public interface RunLauncher {
     /** Fetches a job's folder if another control node has a newer copy. Called on a thread that may block. */
     default void fetchFolder(Path dir) {}
 
+    /** Empty on the node of a single command, which is given its job's folder at each start. */
+    default Optional<FolderSite> folders() {
+        return Optional.empty();
+    }
+
     /** Whether other machines can join the cluster. If not, no job waits for a kind of device that it lacks. */
     default boolean isJoinable() {
         return true;
@@ -59,6 +65,11 @@ public interface RunLauncher {
      * @return empty if the folder has no record of its devices
      */
     default Optional<Review> review(Path dir, List<Finding> findings) throws IOException {
+        return Optional.empty();
+    }
+
+    /** Like {@link #review}, for a folder that this cluster must not change. */
+    default Optional<Trust> assess(Path dir, List<Finding> findings) throws IOException {
         return Optional.empty();
     }
 

@@ -4,6 +4,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.device.Trust;
+import org.steelworks.core.home.FolderCheck;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.schedule.GrantHold;
@@ -192,16 +193,21 @@ final class RunSlot {
     }
 
     void pause(Reason reason) {
-        pauseReason = reason;
+        pauseReason = FolderCheck.isObstacle(pauseReason) ? pauseReason : reason;
         pausing = true;
         actor.tell(new RunCommand.Pause());
+    }
+
+    void abandon(Reason reason) {
+        pauseReason = reason;
+        actor.tell(new RunCommand.Abandon(reason));
     }
 
     boolean isPausing() {
         return pausing;
     }
 
-    /** Why the run was last asked to pause; empty if it never was. */
+    /** Why the run was last asked to pause or was abandoned; empty if it never was. */
     Reason pauseReason() {
         return pauseReason;
     }

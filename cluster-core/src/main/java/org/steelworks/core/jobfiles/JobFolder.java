@@ -7,6 +7,7 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeResource;
 import org.steelworks.core.recipe.RecipeResources;
+import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.RunKind;
 
 /**
@@ -16,18 +17,31 @@ import org.steelworks.core.spec.RunKind;
  */
 public record JobFolder(JobId job, Path dir, String recipe, RunKind kind, boolean ended, boolean succeeded) {
     /** The local paths that the recipe names. */
-    List<RecipeResource.File> files() throws IOException {
+    public List<RecipeResource.File> files() throws IOException {
+        return resources(RecipeResource.File.class);
+    }
+
+    /** The resources of one type that the recipe and its stages name. */
+    public <T extends RecipeResource> List<T> resources(Class<T> type) throws IOException {
         try {
             return RecipeResources.of(recipe, "recipe of job " + job, dir, (key, file, parser) -> {
                         throw new IllegalStateException("a resolved recipe names the file of " + key);
                     })
                     .stream()
-                    .filter(RecipeResource.File.class::isInstance)
-                    .map(RecipeResource.File.class::cast)
+                    .filter(type::isInstance)
+                    .map(type::cast)
                     .toList();
         } catch (RecipeException e) {
             throw new IOException("it is unknown which files job " + job + " needs: " + e.getMessage(), e);
         }
+    }
+
+    /** The mirrors of the job or of its stages. */
+    public List<S3Url> mirrors() throws IOException {
+        return resources(RecipeResource.S3Location.class).stream()
+                .filter(location -> location.key().endsWith("checkpoint.mirror"))
+                .map(RecipeResource.S3Location::url)
+                .toList();
     }
 
     /** The job's {@code checkpoint.dir} or {@code prepare.out}, if its recipe has one. */

@@ -1,6 +1,7 @@
 package org.steelworks.core.node;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -28,7 +29,8 @@ final class DeferredJournalOpener {
      */
     static boolean open(NodeSettings settings) {
         try {
-            JournalSchema.ensure(settings.jobs().database(), settings.jobs().witnessDirs());
+            JobSettings jobs = settings.jobs();
+            JournalSchema.ensure(jobs.database(), jobs.hasLostDir() ? List.of(settings.dir()) : jobs.witnessDirs());
             return true;
         } catch (JournalSchema.Unavailable e) {
             if (settings.seedNodes().isEmpty()) {

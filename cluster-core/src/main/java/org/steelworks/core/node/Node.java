@@ -121,7 +121,7 @@ public final class Node implements AutoCloseable {
             if (settings.jobs().replicated()) {
                 bootstrap = settings.bootstrap(JournalRule.replicatedMarker(
                         jobsDir, SharedFolder.readOrCreateMarker(jobsDir, System.nanoTime())));
-            } else if (!jobsDir.startsWith(settings.dir())) {
+            } else if (!jobsDir.startsWith(settings.dir()) && !settings.jobs().hasLostDir()) {
                 bootstrap = settings.bootstrap(SharedFolder.readOrCreateMarker(jobsDir, System.nanoTime()));
             }
         }

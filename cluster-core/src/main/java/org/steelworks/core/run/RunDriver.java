@@ -228,6 +228,8 @@ final class RunDriver implements CoordinatorPort {
             requestEnd(RunLife.Request.SUSPEND);
         } else if (command instanceof RunCommand.Stop) {
             requestEnd(RunLife.Request.STOP);
+        } else if (command instanceof RunCommand.Abandon abandon && !life.hasResult()) {
+            stateMachine.departures().fail(abandon.reason());
         }
     }
 

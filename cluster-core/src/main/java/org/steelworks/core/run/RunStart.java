@@ -69,6 +69,9 @@ public final class RunStart {
             coordinator.accept(command);
         } else if (command instanceof RunCommand.Setting) {
             settings.put(command.getClass(), command);
+        } else if (command instanceof RunCommand.Abandon abandon) {
+            port.cancelTasks();
+            end(() -> new RunUpdate.Failed(0, abandon.reason()));
         } else {
             endRequests.add(command);
             decide();

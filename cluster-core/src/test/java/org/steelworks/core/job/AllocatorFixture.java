@@ -93,7 +93,8 @@ final class AllocatorFixture {
         settings = new JobSettings(null, jobsDir, false, policy, 9, 3, 0, null);
         scheduler = BehaviorTestKit.create(
                 Behaviors.setup(context -> {
-                    runs = new ActiveRuns(context, Recipes.READER, LAUNCHER, false);
+                    runs = new ActiveRuns(
+                            context, Recipes.READER, LAUNCHER, new JobPlaces(LAUNCHER, false, Clock.systemUTC()));
                     return Behaviors.receiveMessage(message -> {
                         ((InActor) message).action().run();
                         return Behaviors.same();

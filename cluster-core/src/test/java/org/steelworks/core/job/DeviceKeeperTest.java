@@ -65,7 +65,8 @@ class DeviceKeeperTest {
         table.apply(new JobEvent.SchedulerStarted(FENCE, 0, "n", true, ""));
         RecipeReader recipes = new RecipeReader(path -> TestModels.small().build());
         scheduler = BehaviorTestKit.create(Behaviors.setup(context -> {
-            runs = new ActiveRuns(context, recipes, new IdleLauncher(), false);
+            runs = new ActiveRuns(
+                    context, recipes, new IdleLauncher(), new JobPlaces(new IdleLauncher(), false, Clock.systemUTC()));
             keeper = new DeviceKeeper(context, runs, Clock.fixed(Instant.ofEpochMilli(NOW_MS), ZoneOffset.UTC));
             for (String kind : kinds) {
                 table.apply(new JobEvent.Submitted(

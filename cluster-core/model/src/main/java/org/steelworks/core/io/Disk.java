@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -64,6 +65,20 @@ public final class Disk {
         Files.createDirectories(folder);
         for (Path created : missing) {
             syncParent(created);
+        }
+        return folder;
+    }
+
+    /** Like {@link #createFolders}, but fails if the parent is missing. A run must not create its folder again. */
+    public static Path createInExisting(Path folder) throws IOException {
+        if (!Files.isDirectory(folder)) {
+            try {
+                syncParent(Files.createDirectory(folder));
+            } catch (FileAlreadyExistsException e) {
+                if (!Files.isDirectory(folder)) {
+                    throw e;
+                }
+            }
         }
         return folder;
     }

@@ -39,6 +39,13 @@ public enum ReasonCode {
     SUBMIT_MOVES("submit it again to start over on {0}"),
     RUNS_ONLY_ON("it runs only on {0}"),
     PAUSED_FOR_KIND("the job returned to the queue for another kind of device"),
+    FOLDER_MISSING(
+            "the job waits for the folder {0}, which is missing or lacks the steps that were saved there. Mount its"
+                    + " disk or put the folder back, and the job continues. To start at step 0, submit it again"),
+    FOLDER_ELSEWHERE("the folder may be on another control node. Keep runs on storage that all control nodes see under"
+            + " the same path (steel.jobs.dir), or turn on copies (steel.jobs.copies)"),
+    FOLDER_SHARED("{0} also belongs to the cluster in {1}, so this copy does not change it. To take it over, stop that"
+            + " cluster, rename or delete its folder, and delete the file {2} if it exists"),
     WAITS_FOR_JOBS("the job waits for {0}"),
     ROOM_IS_MADE("the job starts once room is made by {0}"),
     SHARES_WORKERS("the job has {0:worker}, because it shares the cluster with {1}"),

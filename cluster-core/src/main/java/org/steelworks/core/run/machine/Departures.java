@@ -180,7 +180,7 @@ public final class Departures {
     }
 
     /** Fails the run without another checkpoint, because its state is absent, suspect or already saved. */
-    void fail(Reason reason) {
+    public void fail(Reason reason) {
         close(Type.FAILED, run.history.lastAcceptedStep(), reason);
         run.port.failed(reason);
     }

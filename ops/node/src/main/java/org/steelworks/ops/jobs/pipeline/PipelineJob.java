@@ -129,7 +129,8 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     }
 
     private Behavior<Message> onRequest(Request message) {
-        if (message.command() instanceof RunCommand.Suspend && !ended) {
+        if ((message.command() instanceof RunCommand.Suspend || message.command() instanceof RunCommand.Abandon)
+                && !ended) {
             // the scheduler suspends and resumes the stage's job separately
             end(new RunUpdate.Stopped(stage));
         } else if (message.command() instanceof RunCommand.Stop) {

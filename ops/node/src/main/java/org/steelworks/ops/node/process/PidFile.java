@@ -39,10 +39,19 @@ final class PidFile {
                 continue;
             }
             Optional<ProcessHandle> handle = ProcessHandle.of(Long.parseLong(parts[1]));
-            handle.filter(process -> startOf(process) == Long.parseLong(parts[2]))
+            handle.filter(process -> startOf(process) == Long.parseLong(parts[2]) && !belongsToAnotherNode(process))
                     .ifPresent(alive::add);
         }
         return alive;
+    }
+
+    /** The file in a copy of a node's folder lists the workers of the original, whose node is still their parent. */
+    private static boolean belongsToAnotherNode(ProcessHandle worker) {
+        return worker.parent()
+                .filter(parent -> !parent.equals(ProcessHandle.current()))
+                .flatMap(parent -> parent.info().command())
+                .filter(command -> command.endsWith("/java"))
+                .isPresent();
     }
 
     void started(int slot, long pid) throws IOException {

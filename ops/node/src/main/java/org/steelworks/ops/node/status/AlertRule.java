@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.steelworks.core.home.FolderCheck;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
@@ -249,7 +250,9 @@ final class AlertRule {
         Reason reason = RunFacts.waitReason(job);
         long waitedMs = run.waitingSinceMs() == 0 ? 0 : now - run.waitingSinceMs();
         if (job.state() == JobState.QUEUED) {
-            if ((reason.is(ReasonCode.CLUSTER_TOO_SMALL) || reason.is(ReasonCode.TOO_FEW_GPUS))
+            if (FolderCheck.isObstacle(reason)) {
+                add(Kind.JOB_WAITS, job, run.waitingSinceMs(), reason);
+            } else if ((reason.is(ReasonCode.CLUSTER_TOO_SMALL) || reason.is(ReasonCode.TOO_FEW_GPUS))
                     && waitedMs >= STARTUP_GRACE_MS) {
                 add(
                         Kind.JOB_TOO_LARGE,

@@ -1,15 +1,18 @@
 package org.steelworks.ops.node.wiring;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.checkpoint.bucket.BucketGroup;
 import org.steelworks.checkpoint.bucket.BucketGroupWriter;
 import org.steelworks.checkpoint.format.BucketEntry;
+import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.SavedBucket;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.gpu.state.SnapshotSink;
 
@@ -17,14 +20,22 @@ import org.steelworks.gpu.state.SnapshotSink;
 final class CheckpointSink implements SnapshotSink {
     private final BucketGroupWriter writer;
     private final String member;
+    private final Path checkpoints;
+    /** Whether this worker writes into the run's own folder, which it must not create again if it vanishes. */
+    private final boolean isInRunFolder;
 
     CheckpointSink(RunSetup setup, String member) {
-        this.writer = new BucketGroupWriter(new DirectoryStore(Path.of(setup.checkpoints())));
+        this.checkpoints = Path.of(setup.checkpoints());
+        this.isInRunFolder = Files.exists(checkpoints.resolveSibling(StepLedgerFile.FILE));
+        this.writer = new BucketGroupWriter(new DirectoryStore(checkpoints));
         this.member = member;
     }
 
     @Override
     public Part write(long step, List<Bucket> buckets, BucketProvider lender) throws IOException {
+        if (isInRunFolder) {
+            Disk.createInExisting(checkpoints);
+        }
         BucketGroup group =
                 writer.write(step, member, buckets, (bucket, use) -> lender.withBucket(bucket, use::accept));
         List<SavedBucket> saved = new ArrayList<>();

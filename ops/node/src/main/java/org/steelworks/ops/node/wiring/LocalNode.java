@@ -30,6 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.aeron.DataPlaneLost;
 import org.steelworks.core.aeron.MediaDriverStartException;
+import org.steelworks.core.home.ClusterHome;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobSettings;
@@ -192,6 +193,10 @@ public final class LocalNode implements AutoCloseable {
             List<ProvidedToken> provided,
             Deque<AutoCloseable> openResources)
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
+        Optional<ClusterHome> home = options.deferResume()
+                ? Optional.empty()
+                : Optional.of(ClusterHome.open(
+                        settings.dir(), settings.jobs().dir(), settings.jobs().database()));
         NodeFeed feed = NodeFeed.start(config, settings, options.slots());
         openResources.push(feed);
         Tokens tokens = Tokens.open(settings.dir(), Clock.systemUTC(), new SecureRandom(), provided);
@@ -205,6 +210,7 @@ public final class LocalNode implements AutoCloseable {
                 options,
                 config,
                 settings,
+                home,
                 feed,
                 tokens,
                 new WorkerStreams(),
@@ -216,6 +222,7 @@ public final class LocalNode implements AutoCloseable {
                 started);
         Node node = Node.start(settings, guardian::behavior);
         openResources.push(node);
+        home.ifPresent(ClusterHome::record);
         // If the cluster rejects the node, it terminates without a call to close().
         var unused = node.closed().thenRun(retainedWorkers::close);
         ready.get(START_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);

@@ -20,6 +20,7 @@ import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.core.health.ActorHealth;
+import org.steelworks.core.home.ClusterHome;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.node.CertificateEnd;
 import org.steelworks.core.node.ClusterView;
@@ -71,6 +72,7 @@ import org.steelworks.ops.transfer.track.TrackedJobs;
 /**
  * The composition root that spawns the actors of a node's actor system.
  *
+ * @param home empty on the node of a single command
  * @param deferResume whether jobs from before the node's restart wait until they are requested
  * @param ready completes when startup has finished or failed
  * @param currentHandles the handles of the current actor system, which is replaced if the node is removed from its cluster
@@ -79,6 +81,7 @@ record NodeGuardian(
         LocalNode.Options options,
         Config config,
         NodeSettings settings,
+        Optional<ClusterHome> home,
         NodeFeed feed,
         Tokens tokens,
         WorkerStreams streams,
@@ -176,7 +179,8 @@ record NodeGuardian(
                                 ChildTasks.of(system),
                                 new MirrorMarks(),
                                 replicas.elsewhere(),
-                                !options.deferResume()),
+                                !options.deferResume(),
+                                home.map(NodeFolders::new)),
                         new NodeWitnesses(context, settings, copiedJobs),
                         clock,
                         // Hold jobs only at the first start. They resume if the scheduler restarts within this process.

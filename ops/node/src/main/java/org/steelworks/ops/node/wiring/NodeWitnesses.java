@@ -46,6 +46,9 @@ final class NodeWitnesses implements JournalSite {
                 jobsHaveWitness ? Witness.Listener.NONE : this::noteFolder);
         if (jobsHaveWitness) {
             spawn(guardian, OF_JOBS, copies.facts(), fact -> {
+                if (jobs.hasLostDir()) {
+                    throw new IOException(jobs.dir() + " is missing or empty: is its disk mounted?");
+                }
                 noteFolder(fact);
                 if (fact.key().equals(Fact.MARK)) {
                     ClusterId.copy(settings.dir(), jobs.dir());

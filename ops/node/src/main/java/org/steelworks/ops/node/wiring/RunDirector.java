@@ -8,7 +8,9 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.Behavior;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.device.Finding;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.health.ActorHealth;
+import org.steelworks.core.home.FolderSite;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.io.Daemons;
@@ -52,7 +54,8 @@ record RunDirector(
         ChildTasks tasks,
         MirrorMarks mirrors,
         DownloadHost.Copies copies,
-        boolean waitsForFolders)
+        boolean waitsForFolders,
+        Optional<FolderSite> folders)
         implements RunLauncher {
 
     @Override
@@ -121,6 +124,11 @@ record RunDirector(
             mirrors.copyLater(dir);
         }
         return review;
+    }
+
+    @Override
+    public Optional<Trust> assess(Path dir, List<Finding> findings) throws IOException {
+        return AuditFile.assess(dir, findings);
     }
 
     @Override

@@ -113,6 +113,7 @@ public final class RunFilesHost extends AbstractBehavior<RunFilesHost.Command> {
     private void store(Store request) {
         try {
             Path file = resolve(Place.CHECKPOINTS, request.file());
+            Disk.createInExisting(checkpoints);
             Files.createDirectories(file.getParent());
             Path part = file.resolveSibling(file.getFileName() + PART_SUFFIX);
             // Publish outside the actor, so that it can answer other nodes while a large file is fsynced.

@@ -12,6 +12,7 @@ import org.steelworks.checkpoint.catalog.NewerCopy;
 import org.steelworks.checkpoint.huggingface.ExportFile;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.Store;
+import org.steelworks.core.home.ClusterHome;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.spec.RunKind;
@@ -38,6 +39,12 @@ final class JobFiles {
     static ArchiveContents of(JobView job, ModelFiles models) throws IOException {
         if (!job.trains() && !job.state().ended()) {
             throw noResults(job);
+        }
+        if (job.step() > 0 && ClusterHome.isVacant(Path.of(job.dir()))) {
+            throw new DownloadRefusal(
+                    Cause.UNREADABLE,
+                    "the folder " + job.dir() + " of job " + job.id() + " is missing or empty",
+                    "Ask an administrator to mount its disk, or to put the folder back");
         }
         JobFiles files = new JobFiles(models);
         try {

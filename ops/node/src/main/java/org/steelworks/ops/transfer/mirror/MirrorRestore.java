@@ -22,6 +22,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.RunInputCopies;
+import org.steelworks.core.s3.S3Url;
 import org.steelworks.ops.remote.s3.S3Settings;
 import org.steelworks.ops.remote.s3.S3Storage;
 import org.steelworks.ops.run.files.AuditFile;
@@ -63,6 +64,16 @@ public final class MirrorRestore implements AutoCloseable {
         this.stagedCheckpoints = mirror.checkpoints().startsWith(mirror.dir())
                 ? staged.resolve(CheckpointLocation.FOLDER)
                 : mirror.checkpoints().resolve(STAGING);
+    }
+
+    /** Whether a mirror has a checkpoint to restore. */
+    public static boolean holdsRun(S3Url url, S3Settings settings) throws IOException {
+        try (S3Storage storage = S3Storage.open(settings)) {
+            return new MirrorStore(storage, url)
+                    .read()
+                    .filter(version -> version.index().holdsRun())
+                    .isPresent();
+        }
     }
 
     /** Throws if the mirror already holds a run's checkpoint. */

@@ -1,7 +1,6 @@
 package org.steelworks.ops.run.curves;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.steelworks.core.io.Disk;
@@ -33,7 +32,7 @@ public final class RunPlots {
      * @param name the file name without its extension
      */
     public static void write(Path folder, String name, LineChart.Curve curve) throws IOException {
-        Files.createDirectories(folder);
+        Disk.createInExisting(folder);
         Disk.replace(folder.resolve(name + ".svg"), new LineChart(curve).standalone());
     }
 }

@@ -39,7 +39,7 @@ public final class TensorBoardFile implements AutoCloseable {
      * @param host part of the file's name
      */
     public static TensorBoardFile create(Path folder, String host, Clock clock) throws IOException {
-        Files.createDirectories(folder);
+        Disk.createInExisting(folder);
         long second = clock.millis() / 1000;
         for (int i = 0; ; i++) {
             Path path = folder.resolve(String.format("events.out.tfevents.%010d.%s.%d", second, host, i));

@@ -21,6 +21,7 @@ import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.device.DeviceHistory;
 import org.steelworks.core.device.Finding;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.RunLauncher;
@@ -96,6 +97,16 @@ public final class AuditFile {
         AuditRecord marked = before.withDevices(before.devices().withFindings(findings));
         return Optional.of(new RunLauncher.Review(
                 marked.trustAt(Long.MAX_VALUE), marked.equals(before) || tryReplace(dir, before, marked)));
+    }
+
+    /** Like {@link #review}, but writes nothing. */
+    public static Optional<Trust> assess(Path dir, List<Finding> findings) throws IOException {
+        if (!Files.exists(dir.resolve(FILE))) {
+            return Optional.empty();
+        }
+        AuditRecord record = read(dir);
+        return Optional.of(
+                record.withDevices(record.devices().withFindings(findings)).trustAt(Long.MAX_VALUE));
     }
 
     private static boolean tryReplace(Path dir, AuditRecord expected, AuditRecord next) {

@@ -18,8 +18,8 @@ import org.steelworks.core.reason.Reason;
  * A job's {@code events.jsonl}, with one event per line. Lines stay in a bounded queue while writes fail. Not
  * thread-safe.
  */
-final class EventFile implements Closeable {
-    static final String FILE = "events.jsonl";
+public final class EventFile implements Closeable {
+    public static final String FILE = "events.jsonl";
     /** The queue's capacity. When it is full, the oldest event is dropped. */
     static final int MAX_QUEUED = 10_000;
 
