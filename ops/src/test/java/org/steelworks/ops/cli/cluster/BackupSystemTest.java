@@ -63,6 +63,8 @@ class BackupSystemTest {
         JobId id;
         try (LocalNode node = start()) {
             id = trainJob(node);
+            Path checkpoints = Path.of(job(node, id).dir()).resolve("checkpoints");
+            Files.createSymbolicLink(checkpoints, Files.move(checkpoints, dir.resolve("large")));
             // Closing a descriptor of the H2 file in this process would release the node's lock.
             Path log = dir.resolve("backup.log");
             Process backup = SteelProcess.start(log, List.of(), List.of("backup", dir.resolve("node"), "--out", live));
@@ -75,12 +77,32 @@ class BackupSystemTest {
         CliRun backup = CliRun.of("backup", dir.resolve("node"), "--out", file);
         assertThat(backup.exitCode()).as(backup.err()).isZero();
         assertThat(CliRun.of("restore", file).err()).contains("already exists: move it away first");
+        assertCopyWorksOnItsOwnFiles(live, id);
         new DirectoryStore(dir).delete("node");
+        new DirectoryStore(dir).delete("large");
 
         assertDamagedBackupIsRejected(file);
         assertRestores(file, id);
         new DirectoryStore(dir).delete("node");
         assertRestores(live, id);
+    }
+
+    private void assertCopyWorksOnItsOwnFiles(Path file, JobId id) throws Exception {
+        Map<String, String> original = BackedUpNode.tree(dir.resolve("node"));
+        Path copy = dir.resolve("trial/node");
+        Path run = copy.resolve("jobs/" + id);
+
+        CliRun restored = CliRun.of("restore", file, "--to", copy);
+
+        assertThat(restored.exitCode()).as(restored.err()).isZero();
+        assertThat(BackedUpNode.tree(run.resolve("checkpoints"))).isEqualTo(BackedUpNode.tree(dir.resolve("large")));
+        try (LocalNode node = LocalNode.start(new LocalNode.Options(copy, 0, 1, 0, Map.of()))) {
+            assertThat(job(node, id).dir()).isEqualTo(run.toString());
+            JobAnswer deleted = node.ask(replyTo -> new JobScheduler.Delete(id, true, replyTo));
+            assertThat(deleted).isNotInstanceOf(JobAnswer.Refused.class);
+            assertThat(run).doesNotExist();
+        }
+        assertThat(BackedUpNode.tree(dir.resolve("node"))).isEqualTo(original);
     }
 
     private void assertRestores(Path file, JobId id) throws Exception {
