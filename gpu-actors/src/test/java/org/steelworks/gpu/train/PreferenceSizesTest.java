@@ -30,7 +30,6 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.MuonSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.eval.sandbox.Verdict;
 import org.steelworks.gpu.fixture.BlockModels;
 import org.steelworks.gpu.fixture.BoundModel;
 import org.steelworks.gpu.fixture.Examples;
