@@ -22,7 +22,7 @@ public final class JournalProbe {
     public static final String NO_TABLES = "has no tables";
 
     /** Begins the failure that only the database's administrator can repair. */
-    public static final String STALE_SEQUENCE = "has a sequence that is behind its rows";
+    public static final String STALE_SEQUENCE = "has a stale sequence";
 
     /** The lease expiry condition. The owner renews its lease every 5 s. */
     private static final String EXPIRED = "seen < now() - interval '20 seconds'";

@@ -52,9 +52,7 @@ final class JournalSequence {
             statement.execute("LOCK TABLE event_journal IN SHARE ROW EXCLUSIVE MODE");
             if (isStale(statement)) {
                 LoggerFactory.getLogger(JournalSequence.class)
-                        .warn(
-                                "The job journal's sequence was behind its rows, and was advanced to {}",
-                                text(statement, advance));
+                        .warn("The job journal's sequence was stale, and was advanced to {}", text(statement, advance));
             }
         } finally {
             // This commits, or rolls back after a failure.

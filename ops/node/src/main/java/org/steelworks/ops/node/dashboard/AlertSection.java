@@ -98,7 +98,7 @@ final class AlertSection {
         }
     }
 
-    /** The nodes behind the red counters of the cluster's page. Excluded workers have a remark of their own. */
+    /** The nodes that the red counters of the cluster's page count. Excluded workers have a remark of their own. */
     private Stream<String> unhealthyNodes() {
         return Stream.of(
                         MembersSection.withMissing(snapshot).stream()
