@@ -38,7 +38,8 @@ class HistoryScenarioTest {
             world.sharedDevice.turnWrong(scenario.slot(0));
             scenario.serveOnly(0, 1);
             SimJob job = scenario.submit(2, 10);
-            scenario.await("the record of the workers", () -> !job.audits.devices().lacks(1));
+            scenario.await(
+                    "the record of the workers", () -> !job.audits.devices().lacks(1));
             world.diskFull = true;
             scenario.awaitSteps(job, 3);
 

@@ -55,7 +55,8 @@ final class SimJobEvents {
             case EXPELLED -> {
                 expelledSlots.add(WorkerId.parse(notice.worker()).slot());
                 firstExpelledNs = firstExpelledNs < 0 ? world.now() : firstExpelledNs;
-                if (notice.cause().is(ReasonCode.REFUSED) && (world.hardwareVersion > 0 || world.kinds.isRefusalForKind(job, notice))) {
+                if (notice.cause().is(ReasonCode.REFUSED)
+                        && (world.hardwareVersion > 0 || world.kinds.isRefusalForKind(job, notice))) {
                     // The wait begins again if the refused workers go away and return. They stay granted to the job
                     // meanwhile.
                     job.disturbance.extend(CHAPTER_WAIT_NS);

@@ -86,6 +86,11 @@ public final class SimRunFiles implements RunStorage {
         return abandoned;
     }
 
+    /** Whether the run has ended, and its final upload hangs. It still holds its folder, and takes no more verdicts. */
+    public boolean awaitsItsMirror() {
+        return closing && holdsFolder() && job.mirrored && world.isMirrorHanging();
+    }
+
     boolean holdsFolder() {
         return isCurrent() && !closed.isDone();
     }

@@ -82,8 +82,7 @@ class LongTestsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void shouldRunTheSliceInCiWithAFixedSeedAndEndWithItsExitCode(int exitCode, @TempDir Path folder)
-            throws Exception {
+    void shouldRunTheSliceInCiWithAFixedSeedAndEndWithItsExitCode(int exitCode, @TempDir Path folder) throws Exception {
         assertThat(runCi(folder, 0, exitCode))
                 .containsExactly("test --all", "test --long --slice 1 -Dsteel.seed=0", "exit code " + exitCode);
     }
@@ -130,7 +129,10 @@ class LongTestsTest {
         List<String> lines = CiScript.run("tests.sh", folder, commands.formatted(arguments));
 
         assertThat(lines).anyMatch(line -> line.startsWith("mvn ") && line.contains(" -Dsteel.seed=" + seed + " "));
-        assertThat(lines).endsWith("steel test: to repeat this run: ./steel test --long --slice 1 -Dsteel.seed=" + seed, "exit code 1");
+        assertThat(lines)
+                .endsWith(
+                        "steel test: to repeat this run: ./steel test --long --slice 1 -Dsteel.seed=" + seed,
+                        "exit code 1");
     }
 
     /** Maven succeeds if the unmet needs of this machine exclude every test. */

@@ -21,7 +21,8 @@ final class AuditedJobsAreRight implements Invariant {
                         || job.devices.escapedOwnAudit
                         || job.world.sharedDevice.isUntraceableIn(job),
                 () -> job.id + " is audited although it is wrong");
-        boolean due = !job.world.diskFull && job.world.sharedDevice.keepsLabel(job, view);
+        boolean due =
+                !job.world.diskFull && job.world.sharedDevice.keepsLabel(job, view) && !job.files.awaitsItsMirror();
         require(
                 labelled.measure(job.world, job, due) < SpoiledJobsAreMarked.REVIEW_NS,
                 () -> job.id + " stays audited although its device was found faulty: " + job.audits.devices());

@@ -1,10 +1,10 @@
 package org.steelworks.core.simulation.invariant;
 
+import static org.steelworks.core.simulation.SimWorld.MS;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
-import static org.steelworks.core.simulation.SimWorld.MS;
-
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.simulation.SimJob;
@@ -54,7 +54,9 @@ final class NoWorkerIdles implements Invariant {
     private static boolean isIdle(SimSlot slot) {
         return slot.isInService()
                 && !slot.isMember()
-                && slot.job().filter(job -> hasCause(job, ReasonCode.AWAITS_HOLDERS)).isEmpty();
+                && slot.job()
+                        .filter(job -> hasCause(job, ReasonCode.AWAITS_HOLDERS))
+                        .isEmpty();
     }
 
     private static boolean hasCause(SimJob job, ReasonCode cause) {
@@ -64,16 +66,22 @@ final class NoWorkerIdles implements Invariant {
 
     /** Only faults of an idle slot count, and those of the job's run or of a run that holds up an idle slot. */
     private static long disturbedUntilNs(SimJob job) {
-        List<SimSlot> idle = job.world.slots.stream().filter(NoWorkerIdles::isIdle).toList();
+        List<SimSlot> idle =
+                job.world.slots.stream().filter(NoWorkerIdles::isIdle).toList();
         LongStream runs = job.world.jobs.stream()
-                .filter(run -> run.equals(job) || mustMakeRoom(run) || idle.stream().anyMatch(slot -> slot.job().equals(Optional.of(run))))
+                .filter(run -> run.equals(job)
+                        || mustMakeRoom(run)
+                        || idle.stream().anyMatch(slot -> slot.job().equals(Optional.of(run))))
                 .mapToLong(SimJob::disturbedUntilNs);
-        return LongStream.concat(runs, idle.stream().mapToLong(slot -> slot.disturbance.untilNs())).reduce(0, Math::max);
+        return LongStream.concat(runs, idle.stream().mapToLong(slot -> slot.disturbance.untilNs()))
+                .reduce(0, Math::max);
     }
 
     /** Free workers are reserved for a job that waits until this run has given up the rest. */
     private static boolean mustMakeRoom(SimJob run) {
-        return run.id != null && run.world.jobs.stream()
-                .anyMatch(waiting -> hasCause(waiting, ReasonCode.ROOM_IS_MADE) && run.world.user.view(waiting).reason().contains(run.id.value()));
+        return run.id != null
+                && run.world.jobs.stream()
+                        .anyMatch(waiting -> hasCause(waiting, ReasonCode.ROOM_IS_MADE)
+                                && run.world.user.view(waiting).reason().contains(run.id.value()));
     }
 }
