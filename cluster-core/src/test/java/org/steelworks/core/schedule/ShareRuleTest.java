@@ -92,6 +92,16 @@ class ShareRuleTest {
     }
 
     @Test
+    void shouldGiveUpTheGrantForLostWorkersOnlyBelowTheMinimumAndWhileOthersWait() {
+        assertThat(decide("7-8 =8, 1-1").resized()).isEqualTo(Map.of(A, 6));
+        assertThat(decide("6-8 =8, 1-1").resized()).isEmpty();
+        assertThat(decide("7-8 =8").resized()).isEmpty();
+        assertThat(decide("7-8 =8, 7-7").resized())
+                .as("the other job does not fit either")
+                .isEmpty();
+    }
+
+    @Test
     void shouldNameAtMostThreeJobs() {
         assertThat(reasons("1-8 =3, 1-1 =1, 1-1 =1, 1-1 =1")).isEqualTo(Map.of(A, SHARES_WORKERS.of(3, "b, c, d")));
         assertThat(reasons("1-8 =2, 1-1 =1, 1-1 =1, 1-1 =1, 1-1 =1"))

@@ -50,8 +50,7 @@ final class HistorySchedule {
         atRandomTimes(3, this::request);
         atRandomTimes(12, world.tokens::step);
         atRandomTimes(2, this::backUp);
-        atRandomTimes(
-                1, () -> world.when(this::canGoBack, () -> world.witnesses.sendOtherAway(random.nextInt(4000) * MS)));
+        atRandomTimes(1, () -> world.when(this::canGoBack, this::sendOtherAway));
         atRandomTimes(2, this::goBackSoon);
         atRandomTimes(1, this::kill);
     }
@@ -116,6 +115,21 @@ final class HistorySchedule {
     private void backUp() {
         world.witnesses.backUp();
         world.tokens.backUp();
+    }
+
+    /** The journal may go back meanwhile. The other node then returns with older facts than the leader's. */
+    private void sendOtherAway() {
+        int awayMs = 1 + random.nextInt(4000);
+        world.witnesses.sendOtherAway(awayMs * MS);
+        world.schedule(random.nextInt(2 * awayMs) * MS, () -> {
+            if (world.control.canBeSuperseded() && world.witnesses.isOnlyTheLeadersCurrent()) {
+                if (random.nextBoolean()) {
+                    world.control.kill();
+                }
+                world.journal.goBack();
+                world.count(Situation.JOURNAL_LOST_WITH_ONE_WITNESS);
+            }
+        });
     }
 
     private boolean canGoBack() {

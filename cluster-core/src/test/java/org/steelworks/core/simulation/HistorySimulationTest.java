@@ -18,6 +18,7 @@ class HistorySimulationTest {
                 SCHEDULES / 10,
                 Situation.JOURNAL_WENT_BACK,
                 Situation.DISK_WENT_BACK,
+                Situation.JOURNAL_LOST_WITH_ONE_WITNESS,
                 Situation.JOB_RECOVERED,
                 Situation.REVOCATION_RESTORED,
                 Situation.KILL_DURING_A_RECOVERY,

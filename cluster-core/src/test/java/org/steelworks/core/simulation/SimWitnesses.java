@@ -179,6 +179,11 @@ public final class SimWitnesses {
         return !isOtherAway() && disks.stream().allMatch(disk -> disk.hasAllOf(world.journal));
     }
 
+    /** Whether only the leader's witness can be reached, and it has everything that the journal has. */
+    boolean isOnlyTheLeadersCurrent() {
+        return isOtherAway() && leadersDisk().hasAllOf(world.journal);
+    }
+
     /** Replaces a stopped node's disk by one of its backups, or by an empty one. */
     void putBack(int node) {
         List<Disk> saved = backups.get(node);

@@ -4,6 +4,8 @@ package org.steelworks.core.simulation;
 enum Situation {
     JOURNAL_WENT_BACK,
     DISK_WENT_BACK,
+    /** The journal went back while the other control node was away. */
+    JOURNAL_LOST_WITH_ONE_WITNESS,
     JOB_RECOVERED,
     /** The journal had lost a finding, and took it back from a witness or from the scheduler's memory. */
     FINDING_RECOVERED,
