@@ -10,6 +10,7 @@ import static org.steelworks.core.device.Histories.work;
 import static org.steelworks.core.device.Histories.workers;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.device.Histories.WorkBuilder;
@@ -122,7 +123,8 @@ class RevocationTest {
     @Test
     void shouldReachRunsThatStartFromTheWorkBeforeOrAfterTheFinding() {
         DeviceHistory parent = history(audited("a", 1, 10));
-        DeviceHistory.Start teacher = parent.asStartOf("teacher", 10, 300).start();
+        DeviceHistory.Start teacher =
+                Objects.requireNonNull(parent.asStartOf("teacher", 10, 300).start());
         List<Finding> findings = found("a", 200, 0);
 
         assertThat(List.of(

@@ -54,7 +54,8 @@ class ClusterHomeTest {
     }
 
     private Path usedDisk() throws IOException {
-        return Files.createDirectories(root.resolve("disk/pretrain-0001")).getParent();
+        Files.createDirectories(root.resolve("disk/pretrain-0001"));
+        return root.resolve("disk");
     }
 
     @Test
