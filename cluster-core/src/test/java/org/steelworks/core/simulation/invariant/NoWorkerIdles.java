@@ -2,11 +2,14 @@ package org.steelworks.core.simulation.invariant;
 
 import static org.steelworks.core.simulation.SimWorld.MS;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.LongStream;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.simulation.SimJob;
 import org.steelworks.core.simulation.SimSlot;
 import org.steelworks.core.simulation.SimWorld;
@@ -19,7 +22,20 @@ final class NoWorkerIdles implements Invariant {
     /** Covers the 30 s for which a slot waits for its lost coordinator, and the start of a run. */
     private static final long LIMIT_NS = 60_000 * MS;
 
+    private static final long HOLDER_WAIT_NS = 120_000 * MS;
+
     private final Delays<SimJob> deprived = new Delays<>();
+    private final Map<SimJob, Long> awaitsHoldersUntilNs = new HashMap<>();
+
+    /** The job's view does not always show the wait, because a reason of the scheduler takes precedence. */
+    @Override
+    public void onNotice(SimJob job, RunNotice notice) {
+        if (notice.cause().is(ReasonCode.AWAITS_HOLDERS)) {
+            awaitsHoldersUntilNs.put(job, job.world.now() + HOLDER_WAIT_NS);
+        } else if (notice.type() == RunNotice.Type.GENERATION || notice.type() == RunNotice.Type.ENDED) {
+            awaitsHoldersUntilNs.remove(job);
+        }
+    }
 
     @Override
     public void onTime(SimWorld world) {
@@ -34,40 +50,36 @@ final class NoWorkerIdles implements Invariant {
         }
     }
 
-    private static boolean wantsWorkers(SimJob job) {
+    private boolean wantsWorkers(SimJob job) {
         JobView view = job.world.user.view(job);
         return view != null
                 && !view.state().ended()
-                && !view.cause().is(ReasonCode.AWAITS_HOLDERS)
+                && !awaitsHolders(job)
                 && !(view.state().active() && job.files != null && !job.files.isOpen() && !job.files.isAbandoned());
     }
 
-    private static boolean couldUseIdle(SimJob job) {
+    private boolean couldUseIdle(SimJob job) {
         long members = job.countMembers();
         if (members >= Math.min(job.reference.leaves, job.world.user.maxWorkers(job))) {
             return false;
         }
-        long idle = job.world.kinds.mostUsable(job, NoWorkerIdles::isIdle);
+        long idle = job.world.kinds.mostUsable(job, this::isIdle);
         return idle > 0 && members + idle >= job.minWorkers;
     }
 
-    private static boolean isIdle(SimSlot slot) {
+    private boolean isIdle(SimSlot slot) {
         return slot.isInService()
                 && !slot.isMember()
-                && slot.job()
-                        .filter(job -> hasCause(job, ReasonCode.AWAITS_HOLDERS))
-                        .isEmpty();
+                && slot.job().filter(this::awaitsHolders).isEmpty();
     }
 
-    private static boolean hasCause(SimJob job, ReasonCode cause) {
-        JobView view = job.world.user.view(job);
-        return view != null && view.cause().is(cause);
+    private boolean awaitsHolders(SimJob job) {
+        return job.world.now() < awaitsHoldersUntilNs.getOrDefault(job, 0L);
     }
 
     /** Only faults of an idle slot count, and those of the job's run or of a run that holds up an idle slot. */
-    private static long disturbedUntilNs(SimJob job) {
-        List<SimSlot> idle =
-                job.world.slots.stream().filter(NoWorkerIdles::isIdle).toList();
+    private long disturbedUntilNs(SimJob job) {
+        List<SimSlot> idle = job.world.slots.stream().filter(this::isIdle).toList();
         LongStream runs = job.world.jobs.stream()
                 .filter(run -> run.equals(job)
                         || mustMakeRoom(run)
@@ -81,7 +93,9 @@ final class NoWorkerIdles implements Invariant {
     private static boolean mustMakeRoom(SimJob run) {
         return run.id != null
                 && run.world.jobs.stream()
-                        .anyMatch(waiting -> hasCause(waiting, ReasonCode.ROOM_IS_MADE)
-                                && run.world.user.view(waiting).reason().contains(run.id.value()));
+                        .map(run.world.user::view)
+                        .anyMatch(view -> view != null
+                                && view.cause().is(ReasonCode.ROOM_IS_MADE)
+                                && view.reason().contains(run.id.value()));
     }
 }
