@@ -23,7 +23,8 @@ import org.steelworks.core.s3.S3Url;
  *
  * @param hasSteps whether the journal knows of progress in the job's folder
  */
-public record FolderCheck(FolderSite site, JobFolder job, JobHome home, boolean hasSteps, Others others) {
+public record FolderCheck(
+        FolderSite site, JobFolder job, JobHome home, long submittedMs, boolean hasSteps, Others others) {
     private static final Set<Purpose> WRITES_INTO_RUN =
             Set.of(Purpose.SCORED_MODEL, Purpose.VERIFIED_RUN, Purpose.HELD_CHECKPOINTS);
 
@@ -54,9 +55,12 @@ public record FolderCheck(FolderSite site, JobFolder job, JobHome home, boolean 
             boolean waits = others.needJobsFolder() && job.dir().startsWith(jobs) && ClusterHome.isVacant(jobs);
             return waits ? missing(jobs) : Reason.NONE;
         }
-        // A standby's copy may lag, and its run then computes the steps again.
+        // A standby's copy may lag, and its run then computes the steps again. So does a job that is submitted into a
+        // folder without checkpoints.
         return job.kind().trains() && !others.replicated()
-                ? site.lostCheckpoints(job).map(this::missing).orElse(Reason.NONE)
+                ? site.lostCheckpoints(job, home.adopted() ? submittedMs : 0)
+                        .map(this::missing)
+                        .orElse(Reason.NONE)
                 : Reason.NONE;
     }
 

@@ -13,8 +13,8 @@ public interface FolderSite {
     /** Whether a job's folder shows that work has begun in it. */
     boolean hasProgress(JobFolder job);
 
-    /** Returns the folder of a training run's checkpoints if the run has saved some, and none is there. */
-    Optional<Path> lostCheckpoints(JobFolder job) throws IOException;
+    /** Returns the folder of a training run's checkpoints if the run has saved one since a time, and none is there. */
+    Optional<Path> lostCheckpoints(JobFolder job, long sinceMs) throws IOException;
 
     /** Whether a mirror has a checkpoint, from which a run restores its folder. */
     boolean canRestoreFrom(S3Url mirror) throws IOException;

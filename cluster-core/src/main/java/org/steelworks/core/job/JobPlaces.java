@@ -225,6 +225,7 @@ final class JobPlaces {
                 site,
                 job.folder(),
                 home.apply(job),
+                job.submittedMs(),
                 hasSteps.test(job) || (!job.countsAsRun() && parentsOfSteps.contains(Path.of(job.dir()))),
                 others);
     }

@@ -5,7 +5,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.core.home.ClusterHome;
@@ -25,7 +28,8 @@ import org.steelworks.ops.transfer.mirror.MirrorRestore;
 
 /** Shows the scheduler the folders of jobs, as this control node sees them. */
 record NodeFolders(ClusterHome home) implements FolderSite {
-    private static final String SAVED_EVENT = "\"type\":\"" + RunNotice.Type.CHECKPOINT.key() + "\"";
+    private static final Pattern SAVED_EVENT =
+            Pattern.compile("\\{\"time\":\"([^\"]*)\",\"type\":\"" + RunNotice.Type.CHECKPOINT.key() + "\"");
 
     @Override
     public boolean hasProgress(JobFolder job) {
@@ -40,7 +44,7 @@ record NodeFolders(ClusterHome home) implements FolderSite {
     }
 
     @Override
-    public Optional<Path> lostCheckpoints(JobFolder job) throws IOException {
+    public Optional<Path> lostCheckpoints(JobFolder job, long sinceMs) throws IOException {
         Path checkpoints = job.files().stream()
                 .filter(file -> file.key().equals("checkpoint.dir"))
                 .map(RecipeResource.File::path)
@@ -50,9 +54,15 @@ record NodeFolders(ClusterHome home) implements FolderSite {
         if (!ClusterHome.isVacant(checkpoints) || !Files.isRegularFile(events, LinkOption.NOFOLLOW_LINKS)) {
             return Optional.empty();
         }
+        // Without the zone, the texts sort like the times.
+        String since = Instant.ofEpochMilli(sinceMs).toString().replace("Z", "");
         // A crash may have cut a character in two.
         try (Stream<String> lines = Files.lines(events, StandardCharsets.ISO_8859_1)) {
-            return lines.anyMatch(line -> line.contains(SAVED_EVENT)) ? Optional.of(checkpoints) : Optional.empty();
+            return lines.map(SAVED_EVENT::matcher)
+                            .filter(Matcher::lookingAt)
+                            .anyMatch(event -> event.group(1).compareTo(since) >= 0)
+                    ? Optional.of(checkpoints)
+                    : Optional.empty();
         }
     }
 
