@@ -22,6 +22,8 @@ class AuditSimulationTest {
     @Test
     void shouldExcludeAWrongDeviceAtTheNextAudit() {
         forSchedules(3, seed -> SimSchedules.withFixedWorkers(seed, false), world -> {
+            // An owner who recomputes the revoked steps would add a rollback.
+            world.job().ownerRepairs = false;
             world.job().devices.inject(world.job().devices.settings.coversOwnStep() ? Fault.GRADIENTS : Fault.UPDATES);
             world.run();
             long interval = world.job().devices.settings.every() > 0
