@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.steelworks.core.io.Disk;
 import org.steelworks.eval.run.EvalSpec;
 import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.task.EvalTask;
@@ -24,7 +25,7 @@ public final class RunScores {
      * A separate folder, because TensorBoard stops reading a file once its folder has a newer one, and the run is still
      * writing.
      */
-    private static final String TENSORBOARD = "tensorboard/eval";
+    private static final String TENSORBOARD_SUBFOLDER = "eval";
 
     private static final Pattern CHECKPOINT = Pattern.compile("step-(\\d{8})");
 
@@ -83,7 +84,8 @@ public final class RunScores {
     }
 
     private static void exportCurves(Path run, List<Score> added, Clock clock) throws IOException {
-        try (TensorBoardFile events = TensorBoardFile.create(run.resolve(TENSORBOARD), "scores", clock)) {
+        Path folder = Disk.createInExisting(run.resolve("tensorboard")).resolve(TENSORBOARD_SUBFOLDER);
+        try (TensorBoardFile events = TensorBoardFile.create(folder, "scores", clock)) {
             for (Score score : added) {
                 events.writeScalars(score.step(), Map.of("eval/" + score.task(), score.value()));
             }
