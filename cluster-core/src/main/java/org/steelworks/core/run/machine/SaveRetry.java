@@ -55,7 +55,10 @@ final class SaveRetry {
      * @param isLastStep whether this is the run's last step
      */
     void onFailed(long saveStep, Reason reason, boolean isLastStep, long nowNs) {
-        inFlight.remove(saveStep);
+        if (inFlight.remove(saveStep) && failedAtLastStep && saveStep < failedStep && retryAtNs >= 0) {
+            // The retry of the last step is already planned. An older save must not postpone it.
+            return;
+        }
         consecutiveFailures++;
         failedStep = saveStep;
         lastFailure = reason;

@@ -70,6 +70,18 @@ class SaveRetryTest {
     }
 
     @Test
+    void shouldKeepTheRetryOfTheLastStepWhenAnOlderSaveFailsLater() {
+        retry.onStarted(30);
+        for (int i = 0; i < 10; i++) {
+            retry.onFailed(40, FULL, true, 0);
+        }
+        retry.onFailed(30, Reason.plain("a part is missing"), false, 0);
+
+        assertThat(retry.isDue(30 * SECOND)).isTrue();
+        assertThat(retry.failureReason()).isEqualTo(ReasonCode.LAST_SAVE_FAILED.of(40L, FULL));
+    }
+
+    @Test
     void shouldRepeatASaveInterruptedByANewGeneration() {
         retry.onStarted(20);
         assertThat(retry.needsSave()).isTrue();
