@@ -53,6 +53,14 @@ class ClusterSimulationTest {
                 0, Situation.STALE_READ, Situation.DOUBTFUL_START, Situation.AUDIT_PASSED_AFTER_A_FAULT);
     }
 
+    /** In this schedule, a superseded scheduler wakes and begins a start, which is the first of three interrupted ones. */
+    @Test
+    void shouldCountTheStartOfASupersededScheduler() {
+        SimWorld world = new ClusterSchedule(700_003_673).world;
+        world.run();
+        assertThat(world.times(Situation.TAKEOVER)).isPositive();
+    }
+
     @Test
     void shouldRepeatAScheduleExactly() {
         for (long seed : SimCoverage.seeds(SimCoverage.share(10))) {

@@ -39,6 +39,7 @@ final class FailuresHaveACause implements Invariant {
     }
 
     private final Map<SimJob, Troubles> troubles = new HashMap<>();
+    private String schedulerNode = "";
 
     private Troubles of(SimJob job) {
         return troubles.computeIfAbsent(job, key -> new Troubles());
@@ -52,6 +53,11 @@ final class FailuresHaveACause implements Invariant {
                 world.jobs.stream()
                         .filter(job -> job.id != null && job.id.value().equals(counted.job()))
                         .forEach(this::onLaunched);
+            } else if (event instanceof JobEvent.SchedulerStarted started
+                    && !started.node().equals(schedulerNode)) {
+                // A superseded scheduler can begin a start until its successor has written this event.
+                schedulerNode = started.node();
+                onControlLost(world, false);
             }
         }
     }
