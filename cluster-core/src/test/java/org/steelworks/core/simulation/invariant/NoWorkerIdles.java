@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.LongStream;
+import org.steelworks.core.job.JobEvent;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.RunNotice;
@@ -26,6 +27,20 @@ final class NoWorkerIdles implements Invariant {
 
     private final Delays<SimJob> deprived = new Delays<>();
     private final Map<SimJob, Long> awaitsHoldersUntilNs = new HashMap<>();
+    private final Map<String, Integer> grants = new HashMap<>();
+
+    @Override
+    public void onJobEvents(SimWorld world, List<JobEvent> events) {
+        for (JobEvent event : events) {
+            if (event instanceof JobEvent.Launched launched) {
+                grants.put(event.job(), launched.workers());
+            } else if (event instanceof JobEvent.Widened widened) {
+                grants.put(event.job(), widened.workers());
+            } else if (event instanceof JobEvent.Narrowed narrowed) {
+                grants.put(event.job(), narrowed.workers());
+            }
+        }
+    }
 
     /** The job's view does not always show the wait, because a reason of the scheduler takes precedence. */
     @Override
@@ -83,10 +98,16 @@ final class NoWorkerIdles implements Invariant {
         LongStream runs = job.world.jobs.stream()
                 .filter(run -> run.equals(job)
                         || mustMakeRoom(run)
+                        || exceedsItsGrant(run)
                         || idle.stream().anyMatch(slot -> slot.job().equals(Optional.of(run))))
                 .mapToLong(SimJob::disturbedUntilNs);
         return LongStream.concat(runs, idle.stream().mapToLong(slot -> slot.disturbance.untilNs()))
                 .reduce(0, Math::max);
+    }
+
+    /** A job that has started below its minimum holds its idle workers until this run gives up its surplus. */
+    private boolean exceedsItsGrant(SimJob run) {
+        return run.id != null && run.countMembers() > grants.getOrDefault(run.id.value(), Integer.MAX_VALUE);
     }
 
     /** Free workers are reserved for a job that waits until this run has given up the rest. */
