@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 import org.steelworks.core.job.JobEvent;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.simulation.SimJob;
@@ -29,6 +30,9 @@ final class NoWorkerIdles implements Invariant {
     private final Map<SimJob, Long> awaitsHoldersUntilNs = new HashMap<>();
     private final Map<String, Integer> grants = new HashMap<>();
 
+    /** Why each run last ended a generation. */
+    private final Map<SimJob, Reason> stopCauses = new HashMap<>();
+
     @Override
     public void onJobEvents(SimWorld world, List<JobEvent> events) {
         for (JobEvent event : events) {
@@ -45,6 +49,9 @@ final class NoWorkerIdles implements Invariant {
     /** The job's view does not always show the wait, because a reason of the scheduler takes precedence. */
     @Override
     public void onNotice(SimJob job, RunNotice notice) {
+        if (notice.type() == RunNotice.Type.STOPPING) {
+            stopCauses.put(job, notice.cause());
+        }
         if (notice.cause().is(ReasonCode.AWAITS_HOLDERS)) {
             awaitsHoldersUntilNs.put(job, job.world.now() + HOLDER_WAIT_NS);
         } else if (notice.type() == RunNotice.Type.GENERATION || notice.type() == RunNotice.Type.ENDED) {
@@ -99,6 +106,7 @@ final class NoWorkerIdles implements Invariant {
                 .filter(run -> run.equals(job)
                         || mustMakeRoom(run)
                         || exceedsItsGrant(run)
+                        || leavesItsSlot(run)
                         || idle.stream().anyMatch(slot -> slot.job().equals(Optional.of(run))))
                 .mapToLong(SimJob::disturbedUntilNs);
         return LongStream.concat(runs, idle.stream().mapToLong(slot -> slot.disturbance.untilNs()))
@@ -108,6 +116,12 @@ final class NoWorkerIdles implements Invariant {
     /** A job that has started below its minimum holds its idle workers until this run gives up its surplus. */
     private boolean exceedsItsGrant(SimJob run) {
         return run.id != null && run.countMembers() > grants.getOrDefault(run.id.value(), Integer.MAX_VALUE);
+    }
+
+    /** A run that moves to another kind of device first saves. Its new slot idles until then. */
+    private boolean leavesItsSlot(SimJob run) {
+        return run.countMembers() > 0
+                && stopCauses.getOrDefault(run, Reason.NONE).is(ReasonCode.DRAIN_SAVE);
     }
 
     /** Free workers are reserved for a job that waits until this run has given up the rest. */

@@ -439,7 +439,8 @@ class DashboardBrowserTest {
         assertThat(first).hasAttribute("data-kind", "disk_full");
         assertThat(first).containsText("The disk of node-1 is full: 19.1 MiB left at /data");
         assertThat(first).containsText("What to do: Delete");
-        assertThat(page.locator(".alarm[data-kind=worker_given_up] button.main")).hasText("Restart");
+        assertThat(page.locator(".alarm[data-kind=worker_given_up] button.main"))
+                .hasText("Restart");
         screenshot("attention");
         page.setViewportSize(390, 844);
         Locator reason = workerRow("node-2/w0").locator("td.why");
