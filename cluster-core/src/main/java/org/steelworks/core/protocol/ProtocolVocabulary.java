@@ -31,8 +31,10 @@ import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.DistillSpec;
+import org.steelworks.core.spec.EnvironmentSpec;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.FeedbackSpec;
 import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.MlpKind;
@@ -174,6 +176,10 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 LayerType.class,
                 ModuleRole.class,
                 DistillSpec.class,
+                FeedbackSpec.class,
+                FeedbackSpec.Weight.class,
+                EnvironmentSpec.class,
+                EnvironmentSpec.Total.class,
                 LoraSpec.BaseFormat.class);
     }
 }

@@ -44,7 +44,13 @@ public record GrpoLoss(
         DIGEST,
         DIGEST_2,
         DIGEST_3,
-        DIGEST_4
+        DIGEST_4,
+        /** This and the next three are 0 without an environment. The sums of the named rewards follow them. */
+        TURNS,
+        TOOL_CALLS,
+        TOOL_ERRORS,
+        /** The episodes that got a reward from any source. */
+        REWARDED
     }
 
     @Override

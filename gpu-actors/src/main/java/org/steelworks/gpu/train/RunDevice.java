@@ -29,6 +29,8 @@ import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reward.ReplyRecord;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
@@ -115,6 +117,9 @@ public final class RunDevice implements AutoCloseable {
     private final Rollouts rollouts;
     private final RewardFunction rewardFunction;
     private volatile AnswerListener listener = AnswerListener.NONE;
+
+    /** Null until it is set. */
+    private volatile ReplyRecord replyRecord;
 
     private final CausalLmLoss validationLoss;
     private final PinnedMemory pinnedMemory;
@@ -315,6 +320,18 @@ public final class RunDevice implements AutoCloseable {
     /** Sets the listener for rollouts. Thread-safe. */
     public void setAnswerListener(AnswerListener answerListener) {
         this.listener = answerListener;
+    }
+
+    /** Sets the record that a run with recorded replies needs before its first step. Thread-safe. */
+    public void setReplyRecord(ReplyRecord record) {
+        this.replyRecord = record;
+    }
+
+    /** See {@link RewardFunction#setWaitListener}. Thread-safe. */
+    public void setWaitListener(Consumer<Reason> waitListener) {
+        if (rewardFunction != null) {
+            rewardFunction.setWaitListener(waitListener);
+        }
     }
 
     /** Lets the reward function finish if this is the run's last step. Call it before the step's sums are reported. */

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ExamplesSpec.OverlengthPolicy;
+import org.steelworks.core.spec.FeedbackSpec;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.Keyed;
 import org.steelworks.core.spec.ModelSpec;
@@ -141,6 +142,7 @@ final class FineTuningKeys {
     private static ObjectiveSpec.Grpo grpo(RecipeValues values) {
         List<String> command = ((List<?>) values.get("grpo.reward.command"))
                 .stream().map(String.class::cast).toList();
+        FeedbackSpec feedback = FeedbackKeys.read(values);
         return new ObjectiveSpec.Grpo(
                 values.getInt("grpo.completions"),
                 values.getInt("grpo.prompt_tokens"),
@@ -152,9 +154,11 @@ final class FineTuningKeys {
                 values.getDouble("grpo.entropy"),
                 values.text("grpo.scale_rewards").equals("group"),
                 values.choice("grpo.mean", ObjectiveSpec.Mean.class),
-                command.isEmpty() ? values.text("grpo.reward.name") : "",
+                command.isEmpty() && !feedback.hasEnvironment() ? values.text("grpo.reward.name") : "",
                 command,
                 values.text("grpo.reward.sees").equals("all"),
-                false);
+                false,
+                List.of(),
+                feedback);
     }
 }

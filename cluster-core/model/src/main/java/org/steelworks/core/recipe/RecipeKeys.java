@@ -110,6 +110,7 @@ final class RecipeKeys {
         DistillKeys.declare();
         ObjectiveKeys.declareDpo();
         ObjectiveKeys.declareGrpo();
+        FeedbackKeys.declare();
         JobKeys.declarePrepareKeys();
         JobKeys.declareEvalKeys();
         JobKeys.declareVerifyKeys();

@@ -1,11 +1,13 @@
 package org.steelworks.core.reward;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.steelworks.core.reason.Reason;
 
 /**
- * Scores generated answers. Implementations must be deterministic, or runs that use them cannot be replayed. Not
+ * Scores generated answers. Implementations must be deterministic, unless the run has a {@link ReplyRecord}. Not
  * thread-safe.
  */
 public interface RewardFunction extends AutoCloseable {
@@ -42,8 +44,20 @@ public interface RewardFunction extends AutoCloseable {
      * An answer's reward and verdict.
      *
      * @param text the decoded answer
+     * @param parts the named rewards before weighting, in the order of the run's weights
      */
-    record ScoredAnswer(String text, double reward, Verdict verdict) {}
+    record ScoredAnswer(String text, double reward, Verdict verdict, List<Double> parts) {
+        public ScoredAnswer(String text, double reward, Verdict verdict) {
+            this(text, reward, verdict, List.of());
+        }
+    }
+
+    /**
+     * A prompt and its answers.
+     *
+     * @param row the prompt's dataset row, as JSON
+     */
+    record Group(int[] prompt, String row, List<Answer> answers) {}
 
     /**
      * Scores all answers to one prompt.
@@ -54,6 +68,26 @@ public interface RewardFunction extends AutoCloseable {
      * @throws RewardFailed if the reward rule itself fails. A failure is never turned into a reward of 0
      */
     List<ScoredAnswer> score(int[] prompt, String row, List<Answer> answers, Runnable onProgress);
+
+    /** Like {@link #score}, for all groups of a micro-batch. They may be scored concurrently. */
+    default List<List<ScoredAnswer>> scoreAll(List<Group> groups, Runnable onProgress) {
+        return groups.stream()
+                .map(group -> score(group.prompt(), group.row(), group.answers(), onProgress))
+                .toList();
+    }
+
+    /** Returns the text that {@link #score} gives an answer, without scoring it. */
+    default String text(String row, Answer answer) {
+        return "";
+    }
+
+    /** Returns the player of a run with an environment. It is closed with this object. */
+    default Optional<EpisodePlayer> episodes() {
+        return Optional.empty();
+    }
+
+    /** Sets who learns why scoring waits, and gets an empty reason when it continues. Thread-safe. */
+    default void setWaitListener(Consumer<Reason> listener) {}
 
     /**
      * Called after the last answers of a job were scored, and before its result counts. Scoring may continue afterwards.

@@ -65,7 +65,7 @@ public record ObjectiveSpec(int sampleLength, Method method) {
      * @param kl the weight of the KL penalty against the starting model
      * @param entropy the weight of the entropy term
      * @param scaled whether advantages are divided by their group's standard deviation
-     * @param reward the name of a built-in reward, or empty if {@code command} computes rewards
+     * @param reward the name of a built-in reward, or empty if {@code command} or an environment computes rewards
      * @param command the reward program and its arguments
      * @param seesAll whether the reward function receives the prompt as well as the completion, as in Steel-LLM
      * @param confined whether {@code command} runs without the node's access tokens; not part of the recipe or its
@@ -88,7 +88,8 @@ public record ObjectiveSpec(int sampleLength, Method method) {
             List<String> command,
             boolean seesAll,
             boolean confined,
-            List<Integer> listedEnds)
+            List<Integer> listedEnds,
+            FeedbackSpec feedback)
             implements Method {
         /** Built-in rewards. */
         public static final List<String> REWARDS = List.of("gsm8k", "choice_zh", "choice_en");
@@ -129,7 +130,8 @@ public record ObjectiveSpec(int sampleLength, Method method) {
                     command,
                     seesAll,
                     confined,
-                    List.of());
+                    List.of(),
+                    FeedbackSpec.PLAIN);
         }
 
         @Override
@@ -137,7 +139,11 @@ public record ObjectiveSpec(int sampleLength, Method method) {
             return grpo.apply(this);
         }
 
-        private Grpo with(boolean isConfined, List<Integer> eosTokenIds) {
+        public Grpo withFeedback(FeedbackSpec newFeedback) {
+            return with(confined, listedEnds, newFeedback);
+        }
+
+        private Grpo with(boolean isConfined, List<Integer> eosTokenIds, FeedbackSpec newFeedback) {
             return new Grpo(
                     completions,
                     promptTokens,
@@ -153,7 +159,8 @@ public record ObjectiveSpec(int sampleLength, Method method) {
                     command,
                     seesAll,
                     isConfined,
-                    eosTokenIds);
+                    eosTokenIds,
+                    newFeedback);
         }
     }
 
@@ -178,12 +185,14 @@ public record ObjectiveSpec(int sampleLength, Method method) {
 
     /** Returns a copy whose reward command is confined, for a job submitted without the admin role. */
     ObjectiveSpec asConfined() {
-        return method instanceof Grpo grpo ? new ObjectiveSpec(sampleLength, grpo.with(true, grpo.listedEnds)) : this;
+        return method instanceof Grpo grpo
+                ? new ObjectiveSpec(sampleLength, grpo.with(true, grpo.listedEnds, grpo.feedback))
+                : this;
     }
 
     ObjectiveSpec withExtraEosTokenIds(List<Integer> eosTokenIds) {
         return method instanceof Grpo grpo
-                ? new ObjectiveSpec(sampleLength, grpo.with(grpo.confined, eosTokenIds))
+                ? new ObjectiveSpec(sampleLength, grpo.with(grpo.confined, eosTokenIds, grpo.feedback))
                 : this;
     }
 

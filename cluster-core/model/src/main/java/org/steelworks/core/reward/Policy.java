@@ -1,0 +1,34 @@
+package org.steelworks.core.reward;
+
+import java.util.List;
+import org.steelworks.core.reward.RewardFunction.Answer;
+
+/** The model's side of episodes, in token IDs. */
+public interface Policy {
+    /**
+     * Asks for the next turn of an episode.
+     *
+     * @param task the index of the episode's task in the batch
+     * @param episode its index in the task's group
+     * @param appended the prompt in the first turn. Later, the IDs that follow the episode's last sampled token
+     * @param maxNewTokens the maximum length of the turn, at least 1
+     */
+    record Request(int task, int episode, int[] appended, int maxNewTokens) {}
+
+    /** One attempt at a batch of episodes, with their caches. */
+    interface Attempt extends AutoCloseable {
+        /**
+         * Generates one turn for each request. An episode that has no request in a round has ended. The random numbers
+         * of an episode continue from turn to turn.
+         *
+         * @param requests in the order of task and episode
+         */
+        List<Answer> generate(List<Request> requests);
+
+        @Override
+        void close();
+    }
+
+    /** Starts the episodes from their beginning. Equal requests give equal turns in every attempt. */
+    Attempt begin();
+}
