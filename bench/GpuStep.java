@@ -229,7 +229,7 @@ final class GpuStep {
                 .toArray();
         try (KernelLibrary host = KernelLibrary.open();
                 RunDevice device =
-                        RunDevice.open(host, setup, ZEROS, new OverlaidBuffers(folder), RolloutCount.rewards())) {
+                        RunDevice.open(host, setup, ZEROS, new OverlaidBuffers(folder), RolloutCount.rewards(setup))) {
             device.reserve();
             UpdateDeadline deadline = new UpdateDeadline();
             CopyClock copies = new CopyClock();

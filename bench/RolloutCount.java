@@ -2,18 +2,16 @@ package org.steelworks.gpu.train;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.steelworks.core.example.PromptSample;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.reward.Episode;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
@@ -63,8 +61,8 @@ public final class RolloutCount {
     }
 
     /** Returns rewards that differ within each group. */
-    public static RewardFunction rewards() {
-        return new AuditRewards(Set.of());
+    public static RewardFunction rewards(RunSetup setup) {
+        return new AuditRewards(Set.of(), setup);
     }
 
     /** @param counter runs some work several times, and returns its counts */
@@ -139,22 +137,20 @@ public final class RolloutCount {
                 decoder,
                 setup,
                 null,
-                rewards(),
                 setup.traits().needsReferenceModel() ? start::weights : null,
-                AnswerListener.NONE,
-                new AtomicLong());
-        int[] prompt = PromptSample.of(new int[grpo.promptTokens()], "", setup.sampleLength());
+                AnswerListener.NONE);
+        int[] prompt = new int[grpo.promptTokens()];
         Random random = new Random(1);
         List<RewardFunction.Answer> answers = Stream.generate(() -> new RewardFunction.Answer(
                         random.ints(grpo.newTokens(), 0, vocabulary).toArray(), false))
                 .limit(grpo.completions())
                 .toList();
+        List<Episode> group = Episode.ofAll(prompt, answers, rewards(setup).score(prompt, "", answers, () -> {}));
         counts.put(
                 "training",
                 counter.apply(() -> work.trainOn(
                         new long[1],
-                        Collections.singletonList(prompt),
-                        List.of(answers),
+                        List.of(group),
                         weights,
                         new GradientTarget(gradient, true, 1),
                         SectionListener.NONE,

@@ -47,9 +47,10 @@ final class DecodeState {
         return () -> {
             int generated = length - promptLength;
             int[] context = Arrays.copyOf(tokens, length);
+            int draw = request.earlierDraws() + generated;
             int id = allowed == null
-                    ? SamplingRule.next(logits, context, request.sampling(), generated)
-                    : SamplingRule.next(logits, context, request.sampling(), generated, allowed);
+                    ? SamplingRule.next(logits, context, request.sampling(), generated, draw)
+                    : SamplingRule.next(logits, context, request.sampling(), generated, draw, allowed);
             return new Completion.Token(
                     id,
                     request.topLogProbs() < 0

@@ -17,6 +17,7 @@ public final class Generator {
      * @param topLogProbs the number of top log-probabilities per generated token, or negative for no log-probabilities
      * @param promptTopLogProbs the same for the prompt tokens
      * @param filter restricts the tokens. A request with a filter can be used for only one sequence.
+     * @param earlierDraws the number of tokens that earlier turns have sampled with the same seed
      */
     public record Request(
             int maxNewTokens,
@@ -24,12 +25,29 @@ public final class Generator {
             Set<Integer> stopIds,
             int topLogProbs,
             int promptTopLogProbs,
-            Optional<TokenFilter> filter) {
+            Optional<TokenFilter> filter,
+            int earlierDraws) {
         public Request {
             if (maxNewTokens < (promptTopLogProbs < 0 ? 1 : 0)) {
                 throw new IllegalArgumentException("max_new_tokens " + maxNewTokens + " must be at least 1");
             }
             stopIds = Set.copyOf(stopIds);
+        }
+
+        /** Creates a request whose random numbers start at the beginning. */
+        public Request(
+                int maxNewTokens,
+                Sampling sampling,
+                Set<Integer> stopIds,
+                int topLogProbs,
+                int promptTopLogProbs,
+                Optional<TokenFilter> filter) {
+            this(maxNewTokens, sampling, stopIds, topLogProbs, promptTopLogProbs, filter, 0);
+        }
+
+        /** Returns a copy whose random numbers continue after those of so many tokens. */
+        public Request afterDraws(int draws) {
+            return new Request(maxNewTokens, sampling, stopIds, topLogProbs, promptTopLogProbs, filter, draws);
         }
 
         /** Creates a request without a token filter. */

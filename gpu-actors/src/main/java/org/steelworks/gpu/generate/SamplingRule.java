@@ -23,14 +23,21 @@ public final class SamplingRule {
      * is the prompt.
      */
     public static int next(float[] logits, int[] context, Sampling sampling, int generatedCount) {
+        return next(logits, context, sampling, generatedCount, generatedCount);
+    }
+
+    /** @param draw the index of the random number, which also counts the tokens of earlier turns */
+    public static int next(float[] logits, int[] context, Sampling sampling, int generatedCount, int draw) {
         return sampleFromLogits(
-                adjusted(logits, context, sampling, generatedCount),
-                sampling,
-                uniform(sampling.seed(), generatedCount));
+                adjusted(logits, context, sampling, generatedCount), sampling, uniform(sampling.seed(), draw));
     }
 
     /** Samples from the {@code allowed} tokens only. There must be at least one. */
     static int next(float[] logits, int[] context, Sampling sampling, int generatedCount, BitSet allowed) {
+        return next(logits, context, sampling, generatedCount, generatedCount, allowed);
+    }
+
+    static int next(float[] logits, int[] context, Sampling sampling, int generatedCount, int draw, BitSet allowed) {
         float[] adjusted = adjusted(logits, context, sampling, generatedCount);
         float[] masked = new float[logits.length];
         Arrays.fill(masked, Float.NEGATIVE_INFINITY);
@@ -39,7 +46,7 @@ public final class SamplingRule {
             System.arraycopy(adjusted, from, masked, from, to - from);
             from = allowed.nextSetBit(to);
         }
-        int id = sampleFromLogits(masked, sampling, uniform(sampling.seed(), generatedCount));
+        int id = sampleFromLogits(masked, sampling, uniform(sampling.seed(), draw));
         if (!allowed.get(id)) {
             // Fall back to argmax. Non-finite logits, or logits that overflow at a tiny temperature, do not define a
             // distribution.

@@ -140,13 +140,13 @@ public final class LeafComputation implements AutoCloseable {
      *
      * @param sampleIndex the sample's index in the run
      */
-    SampleScore score(long sampleIndex, int[] sample, float[] tokenLosses) {
+    SampleScore score(LeafWork leafWork, long sampleIndex, int[] sample, float[] tokenLosses) {
         roots.dropLocal();
         pool.beginStep(1);
         DeviceVectors gradient = pool.takeLeaf();
         DeviceVectors sum = pool.sumFor(gradient);
         FlatVectors host = pool.hostBufferFor(sum);
-        MicroBatchLoss result = work.run(
+        MicroBatchLoss result = leafWork.run(
                 new long[] {sampleIndex},
                 sample,
                 weights,
@@ -182,9 +182,7 @@ public final class LeafComputation implements AutoCloseable {
             GradientTarget target,
             SectionListener listener,
             BooleanSupplier cancelled) {
-        long[] sampleIndices = LongStream.range(firstSampleIndex, firstSampleIndex + train.microBatch())
-                .filter(sampleIndex -> !train.skips(sampleIndex))
-                .toArray();
+        long[] sampleIndices = trainedIndices(firstSampleIndex);
         if (sampleIndices.length == train.microBatch()) {
             return leafWork.run(sampleIndices, samples, weights, target, listener, cancelled);
         }
@@ -199,6 +197,17 @@ public final class LeafComputation implements AutoCloseable {
         }
         MicroBatchLoss result = leafWork.run(sampleIndices, keptSamples, weights, target, listener, cancelled);
         return result.targetCount() == 0 ? new MicroBatchLoss(0, 0, 0, result.metricSums()) : result;
+    }
+
+    LeafWork work() {
+        return work;
+    }
+
+    /** Returns the indices of a micro-batch's samples, without those that the run skips. */
+    long[] trainedIndices(long firstSampleIndex) {
+        return LongStream.range(firstSampleIndex, firstSampleIndex + train.microBatch())
+                .filter(sampleIndex -> !train.skips(sampleIndex))
+                .toArray();
     }
 
     /** Handles a fully skipped micro-batch. Calls the listener in the same order as a real pass. */

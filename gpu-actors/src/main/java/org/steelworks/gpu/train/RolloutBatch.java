@@ -2,50 +2,73 @@ package org.steelworks.gpu.train;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
+import java.util.function.BiFunction;
+import java.util.function.ObjIntConsumer;
+import java.util.stream.IntStream;
+import org.steelworks.core.reward.Policy;
+import org.steelworks.core.reward.Policy.Request;
 import org.steelworks.core.reward.RewardFunction.Answer;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.gpu.generate.SamplingRule;
-import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.KvCache;
-import org.steelworks.gpu.model.SteelDecoder;
-import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**
- * Generates the completions of several groups in one batch. Each prompt is prefilled once, and finished sequences
- * leave the batch. Floating-point results therefore depend on the batch's composition. They are still deterministic,
- * because the whole batch belongs to one leaf. Device thread only.
+ * Generates the turns of several groups of sequences in rounds, and keeps their caches between the rounds. Equal
+ * prompts of a group are prefilled once, and a sequence leaves a round when its turn ends. With libtorch, floating-point
+ * results therefore depend on the batch's composition. They are still deterministic, because the whole batch belongs to
+ * one leaf. Device thread only.
+ *
+ * @param <C> a sequence's cache
  */
-final class RolloutBatch implements AutoCloseable {
-    private final SteelDecoder decoder;
-    private final DeviceVectors weights;
+final class RolloutBatch<C> implements Policy.Attempt {
+    private final BatchDecoder<C> decoder;
+    private final ModelSpec spec;
     private final Set<Integer> stopIds;
-    private final BooleanSupplier cancelled;
-    private final RowSampler sampler;
-    private final List<Row> active = new ArrayList<>();
+    private final BiFunction<Integer, Integer, Sampling> samplings;
+    /** The sequences whose cache is open. */
+    private final Map<List<Integer>, Row> rows = new LinkedHashMap<>();
 
-    /** One sequence in the batch: its prompt, generated tokens and KV cache. */
+    private boolean hasStarted;
+
+    /** One sequence in the batch: its tokens and its cache, which has all tokens but the last. */
     private final class Row {
-        private final int promptLength;
         private final Sampling sampling;
         private final int[] tokens;
-        private final KvCache cache;
+        private final C cache;
         private int length;
+        private int draws;
+        private int turnStart;
+        private int turnEnd;
 
-        Row(int[] prompt, Sampling sampling, int maxNewTokens) {
-            this.promptLength = prompt.length;
-            this.sampling = sampling;
-            int tokenLimit = BatchGenerator.newTokenLimit(decoder.table().spec(), prompt.length, maxNewTokens);
-            this.tokens = Arrays.copyOf(prompt, prompt.length + tokenLimit);
-            this.cache = decoder.cache(tokens.length - 1);
-            this.length = prompt.length;
+        Row(Request first) {
+            int promptLength = first.appended().length;
+            this.sampling = samplings.apply(first.task(), first.episode());
+            this.tokens =
+                    new int[promptLength + BatchGenerator.newTokenLimit(spec, promptLength, first.episodeTokens())];
+            this.cache = decoder.open(tokens.length - 1);
+        }
+
+        /** Returns the tokens that the cache lacks. */
+        int[] beginTurn(Request request) {
+            int cached = Math.max(0, length - 1);
+            System.arraycopy(request.appended(), 0, tokens, length, request.appended().length);
+            length += request.appended().length;
+            turnStart = length;
+            turnEnd = (int) Math.min(tokens.length, (long) length + request.maxNewTokens());
+            return Arrays.copyOfRange(tokens, cached, length);
         }
 
         void sample(float[] logits) {
-            tokens[length] = SamplingRule.next(logits, Arrays.copyOf(tokens, length), sampling, length - promptLength);
+            tokens[length] =
+                    SamplingRule.next(logits, Arrays.copyOf(tokens, length), sampling, length - turnStart, draws++);
             length++;
         }
 
@@ -54,76 +77,117 @@ final class RolloutBatch implements AutoCloseable {
         }
 
         boolean finished() {
-            return length == tokens.length || stopIds.contains(lastToken());
+            return length == turnEnd || stopIds.contains(lastToken());
         }
 
         Answer answer() {
-            return new Answer(Arrays.copyOfRange(tokens, promptLength, length), stopIds.contains(lastToken()));
+            return new Answer(Arrays.copyOfRange(tokens, turnStart, length), stopIds.contains(lastToken()));
         }
     }
 
+    /** @param samplings gives the settings of a task's episode */
     RolloutBatch(
-            SteelDecoder decoder,
-            DeviceVectors weights,
-            RowSampler sampler,
+            BatchDecoder<C> decoder,
+            ModelSpec spec,
             Set<Integer> stopIds,
-            BooleanSupplier cancelled) {
+            BiFunction<Integer, Integer, Sampling> samplings) {
         this.decoder = decoder;
-        this.weights = weights;
+        this.spec = spec;
         this.stopIds = stopIds;
-        this.cancelled = cancelled;
-        this.sampler = sampler;
+        this.samplings = samplings;
     }
 
-    /** Generates and returns the completions of each group. */
-    List<List<Answer>> generate(List<Rollouts.Group> groups) {
-        // The buffer grows at most once for a batch.
-        sampler.logits(
-                groups.stream().mapToInt(group -> group.samplings().size()).sum());
-        decoder.reserveCaches(groups.stream()
-                .mapToLong(group -> (long) group.samplings().size()
-                        * BatchGenerator.capacity(decoder.table().spec(), group.prompt().length, group.maxNewTokens()))
-                .sum());
-        List<List<Row>> groupRows = groups.stream().map(this::prefill).toList();
-        dropFinished();
-        while (!active.isEmpty()) {
-            int[] ids = active.stream().mapToInt(Row::lastToken).toArray();
-            List<KvCache> caches = active.stream().map(row -> row.cache).toList();
-            decoder.decodeStep(ids, weights, caches, ids.length, sampler.logits(ids.length), cancelled);
-            sampler.sample(
-                    ids.length, row -> row, (logits, row) -> active.get(row).sample(logits));
-            dropFinished();
+    /** Generates a single turn with libtorch, and returns the completions of each group. */
+    static List<List<Answer>> generateOnce(
+            TorchBatchDecoder decoder, List<Rollouts.Group> groups, Set<Integer> stopIds) {
+        List<Request> requests = new ArrayList<>();
+        for (int task = 0; task < groups.size(); task++) {
+            Rollouts.Group group = groups.get(task);
+            for (int episode = 0; episode < group.samplings().size(); episode++) {
+                requests.add(new Request(task, episode, group.prompt(), group.maxNewTokens()));
+            }
         }
-        return groupRows.stream()
-                .map(group -> group.stream().map(Row::answer).toList())
-                .toList();
-    }
-
-    /**
-     * Prefills a prompt once, copies its KV cache to every sequence of the group, and samples each sequence's first
-     * token.
-     */
-    private List<Row> prefill(Rollouts.Group group) {
-        int first = active.size();
-        group.samplings().forEach(sampling -> active.add(new Row(group.prompt(), sampling, group.maxNewTokens())));
-        List<Row> rows = List.copyOf(active.subList(first, active.size()));
-        KvCache promptCache = rows.get(0).cache;
-        try (DeviceTensor hiddenStates = decoder.prefill(group.prompt(), weights, promptCache, cancelled)) {
-            decoder.nextTokenLogits(hiddenStates, weights, sampler.logits(1), cancelled);
+        try (RolloutBatch<KvCache> batch = new RolloutBatch<>(
+                decoder, decoder.decoder().table().spec(), stopIds, (task, episode) -> groups.get(task)
+                        .samplings()
+                        .get(episode))) {
+            Iterator<Answer> answers = batch.generate(requests).iterator();
+            return groups.stream()
+                    .map(group -> group.samplings().stream()
+                            .map(sampling -> answers.next())
+                            .toList())
+                    .toList();
         }
-        rows.stream().skip(1).forEach(row -> decoder.copyCachePrefix(promptCache, row.cache, group.prompt().length));
-        sampler.sample(rows.size(), row -> 0, (logits, row) -> rows.get(row).sample(logits));
-        return rows;
     }
 
-    private void dropFinished() {
-        active.stream().filter(Row::finished).forEach(row -> row.cache.close());
+    @Override
+    public List<Answer> generate(List<Request> requests) {
+        List<Row> round = hasStarted ? continueRows(requests) : startRows(requests);
+        hasStarted = true;
+        List<Row> active = new ArrayList<>(round);
         active.removeIf(Row::finished);
+        while (!active.isEmpty()) {
+            decoder.decode(
+                    caches(active), active.stream().mapToInt(Row::lastToken).toArray(), samplerOf(active));
+            active.removeIf(Row::finished);
+        }
+        return round.stream().map(Row::answer).toList();
+    }
+
+    private List<Row> startRows(List<Request> requests) {
+        decoder.reserve(
+                requests.size(),
+                requests.stream()
+                        .mapToLong(request ->
+                                BatchGenerator.capacity(spec, request.appended().length, request.episodeTokens()))
+                        .sum());
+        List<Row> round = new ArrayList<>();
+        while (round.size() < requests.size()) {
+            int from = round.size();
+            Request first = requests.get(from);
+            for (Request request : requests.subList(from, requests.size())) {
+                if (request.task() != first.task() || !Arrays.equals(request.appended(), first.appended())) {
+                    break;
+                }
+                Row row = new Row(request);
+                rows.put(keyOf(request), row);
+                row.beginTurn(request);
+                round.add(row);
+            }
+            List<Row> group = round.subList(from, round.size());
+            decoder.prefillShared(caches(group), first.appended(), samplerOf(group));
+        }
+        return round;
+    }
+
+    private List<Row> continueRows(List<Request> requests) {
+        Set<List<Integer>> ended = new LinkedHashSet<>(rows.keySet());
+        requests.forEach(request -> ended.remove(keyOf(request)));
+        ended.forEach(key -> decoder.close(rows.remove(key).cache));
+        List<Row> round =
+                requests.stream().map(request -> rows.get(keyOf(request))).toList();
+        List<int[]> uncached = IntStream.range(0, round.size())
+                .mapToObj(i -> round.get(i).beginTurn(requests.get(i)))
+                .toList();
+        decoder.append(caches(round), uncached, samplerOf(round));
+        return round;
+    }
+
+    private static List<Integer> keyOf(Request request) {
+        return List.of(request.task(), request.episode());
+    }
+
+    private List<C> caches(List<Row> batch) {
+        return batch.stream().map(row -> row.cache).toList();
+    }
+
+    private ObjIntConsumer<float[]> samplerOf(List<Row> batch) {
+        return (logits, row) -> batch.get(row).sample(logits);
     }
 
     @Override
     public void close() {
-        active.forEach(row -> row.cache.close());
-        active.clear();
+        rows.values().forEach(row -> decoder.close(row.cache));
+        rows.clear();
     }
 }

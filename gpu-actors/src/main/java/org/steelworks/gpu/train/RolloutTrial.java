@@ -45,9 +45,10 @@ public final class RolloutTrial implements AutoCloseable {
     /** Generates {@code rows} answers of this many tokens. */
     public void generate(int[] prompt, Sampling sampling, int rows, int tokens) {
         DeviceVectors weights = adapter == null ? base.weights() : adapter;
-        try (RolloutBatch batch = new RolloutBatch(decoder, weights, sampler, Set.of(), () -> false)) {
-            batch.generate(List.of(new Rollouts.Group(prompt, Collections.nCopies(rows, sampling), tokens)));
-        }
+        RolloutBatch.generateOnce(
+                new TorchBatchDecoder(decoder, weights, sampler, () -> false),
+                List.of(new Rollouts.Group(prompt, Collections.nCopies(rows, sampling), tokens)),
+                Set.of());
     }
 
     @Override

@@ -5,6 +5,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -12,6 +13,7 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.model.LoraAdapter;
 import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.reward.Policy;
 import org.steelworks.core.reward.RewardFunction.Answer;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.generate.BatchGenerator;
@@ -93,15 +95,44 @@ final class Rollouts implements AutoCloseable {
         List<List<Answer>> answers = new ArrayList<>();
         for (int first = 0; first < groups.size(); first += groupsPerBatch) {
             List<Group> batchGroups = groups.subList(first, Math.min(groups.size(), first + groupsPerBatch));
-            if (RolloutRule.usesCpuDecoder(setup.model(), setup.train()) && KernelChoice.hasFma()) {
+            if (usesCpuDecoder()) {
                 answers.addAll(generateBatch(new VectorDecoder(model(weights), 0), batchGroups, stopIds, cancelled));
                 continue;
             }
-            try (RolloutBatch batch = new RolloutBatch(decoder, weights, sampler, stopIds, cancelled)) {
-                answers.addAll(batch.generate(batchGroups));
-            }
+            answers.addAll(RolloutBatch.generateOnce(
+                    new TorchBatchDecoder(decoder, weights, sampler, cancelled), batchGroups, stopIds));
         }
         return answers;
+    }
+
+    /**
+     * Returns the model's side of episodes with several turns.
+     *
+     * @param samplings gives the settings of a task's episode
+     */
+    Policy policy(
+            BiFunction<Integer, Integer, Sampling> samplings,
+            DeviceVectors weights,
+            Set<Integer> stopIds,
+            BooleanSupplier cancelled) {
+        BatchDecoder<?> batchDecoder = usesCpuDecoder()
+                ? new VectorBatchDecoder(model(weights), sampler, cancelled)
+                : new TorchBatchDecoder(decoder, weights, sampler, cancelled);
+        return new Policy() {
+            @Override
+            public int maxTasks() {
+                return groupsPerBatch(setup.train().microBatch());
+            }
+
+            @Override
+            public Attempt begin() {
+                return new RolloutBatch<>(batchDecoder, setup.model(), stopIds, samplings);
+            }
+        };
+    }
+
+    private boolean usesCpuDecoder() {
+        return RolloutRule.usesCpuDecoder(setup.model(), setup.train()) && KernelChoice.hasFma();
     }
 
     private int groupsPerBatch(int groups) {

@@ -2,6 +2,7 @@ package org.steelworks.gpu.train;
 
 import java.nio.ByteBuffer;
 import java.nio.FloatBuffer;
+import java.util.List;
 import java.util.function.IntUnaryOperator;
 import java.util.function.ObjIntConsumer;
 import org.steelworks.core.tensor.AlignedBuffers;
@@ -53,6 +54,11 @@ final class RowSampler implements AutoCloseable {
                     sample.accept(row, sequence);
                 },
                 sequence -> {});
+    }
+
+    /** Calls {@code sample} for each of some rows of logits, on any thread. */
+    void sample(List<float[]> rows, ObjIntConsumer<float[]> sample) {
+        threads.run(rows.size(), row -> sample.accept(rows.get(row), row), row -> {});
     }
 
     @Override

@@ -8,12 +8,14 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.digest.Digest128;
@@ -117,9 +119,6 @@ public final class RunDevice implements AutoCloseable {
     private final Rollouts rollouts;
     private final RewardFunction rewardFunction;
     private volatile AnswerListener listener = AnswerListener.NONE;
-
-    /** Null until it is set. */
-    private volatile ReplyRecord replyRecord;
 
     private final CausalLmLoss validationLoss;
     private final PinnedMemory pinnedMemory;
@@ -309,11 +308,9 @@ public final class RunDevice implements AutoCloseable {
         this.grpo = new GrpoWork(
                 decoder,
                 setup,
-                rollouts,
-                rewardFunction,
+                new EpisodeSource(setup, rollouts, rewardFunction),
                 referenceWeights,
-                prompt -> listener.onAnswered(prompt),
-                new AtomicLong());
+                prompt -> listener.onAnswered(prompt));
         return grpo;
     }
 
@@ -324,7 +321,9 @@ public final class RunDevice implements AutoCloseable {
 
     /** Sets the record that a run with recorded replies needs before its first step. Thread-safe. */
     public void setReplyRecord(ReplyRecord record) {
-        this.replyRecord = record;
+        if (grpo != null) {
+            grpo.source().setRecord(record);
+        }
     }
 
     /** See {@link RewardFunction#setWaitListener}. Thread-safe. */
@@ -337,15 +336,13 @@ public final class RunDevice implements AutoCloseable {
     /** Lets the reward function finish if this is the run's last step. Call it before the step's sums are reported. */
     public void finishRewards(long step) {
         if (grpo != null && step == grpo.setup().train().steps()) {
-            long startNs = System.nanoTime();
-            rewardFunction.finish(DeviceProgress::advance);
-            grpo.rewardNs().addAndGet(System.nanoTime() - startNs);
+            grpo.source().finish();
         }
     }
 
     /** The total time that this worker has spent on scoring answers. */
     public long rewardNs() {
-        return grpo == null ? 0 : grpo.rewardNs().get();
+        return grpo == null ? 0 : grpo.source().rewardNs();
     }
 
     public RunMemory memory() {
@@ -427,10 +424,11 @@ public final class RunDevice implements AutoCloseable {
      * cross-entropy without z-loss or label smoothing. For DPO, returns the training loss, and for GRPO the mean reward.
      * For bare prompts, returns the divergence from the teacher on greedy answers.
      *
+     * @param step the step that the validation follows
      * @param index the batch's index in the validation
      * @param samples the concatenated samples
      */
-    public ValidationLosses.Batch validationLoss(int index, int[] samples, BooleanSupplier cancelled) {
+    public ValidationLosses.Batch validationLoss(long step, int index, int[] samples, BooleanSupplier cancelled) {
         loadReference();
         weights.load();
         // The feed fills the last batch with samples that earlier batches had. A weighted validation leaves them out.
@@ -443,7 +441,8 @@ public final class RunDevice implements AutoCloseable {
             return new ValidationLosses.Batch(dpo.loss(scored, weights, cancelled), weighted ? rows : 1);
         }
         if (grpo != null) {
-            return new ValidationLosses.Batch(grpo.reward(scored, weights, cancelled), weighted ? rows : 1);
+            return new ValidationLosses.Batch(
+                    grpo.reward(step, index, scored, weights, cancelled), weighted ? rows : 1);
         }
         MicroBatchLoss loss = tokenLoss(scored, rows, cancelled);
         return new ValidationLosses.Batch(loss.value(), weighted ? loss.targetCount() : 1);
@@ -474,10 +473,33 @@ public final class RunDevice implements AutoCloseable {
      * @param sampleIndex the sample's index in the run
      */
     public SampleScore score(long sampleIndex, int[] sample) {
+        return score(sampleIndex, sample, leaves.work());
+    }
+
+    /**
+     * Like {@link #score(long, int[])}, for a sample of the next step. With recorded replies, it gets the episodes that it has
+     * in its micro-batch.
+     *
+     * @param samples gives the sample with an index
+     */
+    public SampleScore scoreInStep(long sampleIndex, LongFunction<int[]> samples) {
+        if (grpo == null || !grpo.setup().objective().grpo().feedback().recorded()) {
+            return score(sampleIndex, samples.apply(sampleIndex));
+        }
+        long[] indices = leaves.trainedIndices(
+                sampleIndex - sampleIndex % grpo.setup().train().microBatch());
+        int[] microBatch = LongStream.of(indices)
+                .mapToObj(samples)
+                .flatMapToInt(IntStream::of)
+                .toArray();
+        return score(sampleIndex, samples.apply(sampleIndex), grpo.within(indices, microBatch));
+    }
+
+    private SampleScore score(long sampleIndex, int[] sample, LeafWork work) {
         reduced.releaseAll();
         loadReference();
         weights.load();
-        return leaves.score(sampleIndex, sample, tokenLosses(sample));
+        return leaves.score(work, sampleIndex, sample, tokenLosses(sample));
     }
 
     private float[] tokenLosses(int[] sample) {

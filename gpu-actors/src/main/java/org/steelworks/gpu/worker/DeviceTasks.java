@@ -321,7 +321,8 @@ final class DeviceTasks {
                         "validation batch " + batch + " after step " + step,
                         () -> {
                             runDevice.useSharedWeights(shared);
-                            return runDevice.validationLoss(batch, tokens, () -> currentComputeId.get() != computeId);
+                            return runDevice.validationLoss(
+                                    step, batch, tokens, () -> currentComputeId.get() != computeId);
                         },
                         loss -> onValidationLoss(computeId, generation, step, batch, loss)));
         validation = run;

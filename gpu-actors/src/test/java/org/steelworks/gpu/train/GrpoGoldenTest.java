@@ -9,8 +9,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -23,8 +21,10 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.core.reward.RewardFunction;
+import org.steelworks.core.reward.Episode;
 import org.steelworks.core.reward.RewardFunction.Answer;
+import org.steelworks.core.reward.RewardFunction.ScoredAnswer;
+import org.steelworks.core.reward.RewardFunction.Verdict;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
@@ -69,6 +69,15 @@ public class GrpoGoldenTest {
     private static final List<Group> GROUPS = elements(INPUTS.get("groups"), Group::of);
 
     private record Group(int[] prompt, List<Answer> completions, double[] rewards) {
+        List<Episode> episodes() {
+            return Episode.ofAll(
+                    prompt,
+                    completions,
+                    Arrays.stream(rewards)
+                            .mapToObj(reward -> new ScoredAnswer("", reward, Verdict.RIGHT))
+                            .toList());
+        }
+
         static Group of(JsonNode json) {
             return new Group(
                     GoldenFiles.ints(json.get("prompt")),
@@ -168,16 +177,11 @@ public class GrpoGoldenTest {
                     decoder,
                     setup,
                     null,
-                    new RecordedRewards(),
                     setup.traits().needsReferenceModel() ? () -> reference : null,
-                    AnswerListener.NONE,
-                    new AtomicLong());
+                    AnswerListener.NONE);
             MicroBatchLoss loss = work.trainOn(
                     new long[GROUPS.size()],
-                    GROUPS.stream()
-                            .map(group -> PromptSample.of(group.prompt, "{}", SAMPLE_LENGTH))
-                            .toList(),
-                    GROUPS.stream().map(Group::completions).toList(),
+                    GROUPS.stream().map(Group::episodes).toList(),
                     policy,
                     new GradientTarget(deviceGradient, false, 1),
                     SectionListener.NONE,
@@ -233,29 +237,5 @@ public class GrpoGoldenTest {
         List<T> elements = new ArrayList<>();
         array.forEach(element -> elements.add(reader.apply(element)));
         return elements;
-    }
-
-    private static final class RecordedRewards implements RewardFunction {
-        @Override
-        public List<ScoredAnswer> score(int[] prompt, String row, List<Answer> answers, Runnable onProgress) {
-            return GROUPS.stream()
-                    .filter(group -> Arrays.equals(group.prompt, prompt))
-                    .flatMapToDouble(group -> Arrays.stream(group.rewards))
-                    .mapToObj(reward -> new ScoredAnswer("", reward, Verdict.RIGHT))
-                    .toList();
-        }
-
-        @Override
-        public String prompt(int[] prompt, String row) {
-            return "";
-        }
-
-        @Override
-        public Set<Integer> stopTokens() {
-            return Set.of();
-        }
-
-        @Override
-        public void close() {}
     }
 }

@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -98,7 +97,11 @@ class GrpoWorkTest {
                 DeviceVectors deviceGradient = decoder.bindWithoutLoading(gradient);
                 Rollouts rollouts = new Rollouts(decoder, setup, 1)) {
             MicroBatchLoss loss = new GrpoWork(
-                            decoder, setup, rollouts, new StubReward(), null, AnswerListener.NONE, new AtomicLong())
+                            decoder,
+                            setup,
+                            new EpisodeSource(setup, rollouts, new StubReward()),
+                            null,
+                            AnswerListener.NONE)
                     .run(
                             new long[] {0, 1, 2},
                             samples,

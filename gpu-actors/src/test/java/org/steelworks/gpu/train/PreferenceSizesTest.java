@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,8 +20,10 @@ import org.steelworks.core.example.PromptSample;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
-import org.steelworks.core.reward.RewardFunction;
+import org.steelworks.core.reward.Episode;
 import org.steelworks.core.reward.RewardFunction.Answer;
+import org.steelworks.core.reward.RewardFunction.ScoredAnswer;
+import org.steelworks.core.reward.RewardFunction.Verdict;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.LoraSpec;
@@ -160,20 +161,17 @@ class PreferenceSizesTest {
 
         OnDevice.run(library -> {
             try (BoundModel model = BoundModel.of(library, spec);
-                    DeviceVectors reference = model.decoder().bind(reference(spec));
-                    Rollouts rollouts = new Rollouts(model.decoder(), setup, 1)) {
-                GrpoWork work = new GrpoWork(
-                        model.decoder(),
-                        setup,
-                        rollouts,
-                        new LengthReward(),
-                        () -> reference,
-                        AnswerListener.NONE,
-                        new AtomicLong());
+                    DeviceVectors reference = model.decoder().bind(reference(spec))) {
+                GrpoWork work = new GrpoWork(model.decoder(), setup, null, () -> reference, AnswerListener.NONE);
                 assertTrains(
                         model,
                         (target, listener) -> work.trainOn(
-                                new long[] {0, 1, 2}, samples, answers, model.weights(), target, listener, () -> false),
+                                new long[] {0, 1, 2},
+                                episodes(samples, answers),
+                                model.weights(),
+                                target,
+                                listener,
+                                () -> false),
                         expected,
                         plain);
             }
@@ -200,6 +198,21 @@ class PreferenceSizesTest {
                         false));
     }
 
+    private static double reward(Answer answer) {
+        return answer.ids().length % 7;
+    }
+
+    private static List<List<Episode>> episodes(List<int[]> samples, List<List<Answer>> answers) {
+        return IntStream.range(0, samples.size())
+                .mapToObj(i -> answers.get(i).stream()
+                        .map(answer -> Episode.of(
+                                PromptSample.prompt(samples.get(i)),
+                                answer,
+                                new ScoredAnswer("", reward(answer), Verdict.RIGHT)))
+                        .toList())
+                .toList();
+    }
+
     private List<Answer> answers(int... lengths) {
         return IntStream.of(lengths)
                 .mapToObj(length -> new Answer(tokens(length), true))
@@ -208,8 +221,10 @@ class PreferenceSizesTest {
 
     private static double plainGrpo(
             PlainModel plain, PlainModel reference, int[] prompt, List<Answer> group, ObjectiveSpec.Mean mean) {
-        double meanReward =
-                group.stream().mapToDouble(LengthReward::of).average().orElseThrow();
+        double meanReward = group.stream()
+                .mapToDouble(PreferenceSizesTest::reward)
+                .average()
+                .orElseThrow();
         double loss = 0;
         for (Answer answer : group) {
             int[] example = Examples.of(prompt, answer.ids());
@@ -223,7 +238,7 @@ class PreferenceSizesTest {
                         .logSoftmax()
                         .minus(logProbs)
                         .at(id);
-                return ratio.times(meanReward - LengthReward.of(answer))
+                return ratio.times(meanReward - reward(answer))
                         .plus(logRatio.exp().minus(logRatio).plus(-1).times(0.3))
                         .plus(logProbs.exp().times(logProbs).sum().times(0.5));
             });
@@ -293,31 +308,5 @@ class PreferenceSizesTest {
                         .containsExactlyElementsOf(expected);
             }
         });
-    }
-
-    private static final class LengthReward implements RewardFunction {
-        static double of(Answer answer) {
-            return answer.ids().length % 7;
-        }
-
-        @Override
-        public List<ScoredAnswer> score(int[] prompt, String row, List<Answer> answers, Runnable onProgress) {
-            return answers.stream()
-                    .map(answer -> new ScoredAnswer("", of(answer), Verdict.RIGHT))
-                    .toList();
-        }
-
-        @Override
-        public String prompt(int[] prompt, String row) {
-            return "";
-        }
-
-        @Override
-        public Set<Integer> stopTokens() {
-            return Set.of();
-        }
-
-        @Override
-        public void close() {}
     }
 }

@@ -134,7 +134,7 @@ class SeparateDeviceMemoryTest {
             TrainStep trainer =
                     new TrainStep(device, StepSpecs.of(setup, device.memory().buckets()));
             trainer.load(Base.initial());
-            observed.add(device.validationLoss(0, randomTokenBlocks(setup, -1, 0, MICRO_BATCH), () -> false)
+            observed.add(device.validationLoss(0, 0, randomTokenBlocks(setup, -1, 0, MICRO_BATCH), () -> false)
                     .loss());
             for (int step = 0; step < STEPS; step++) {
                 int stepIndex = step;
@@ -142,7 +142,7 @@ class SeparateDeviceMemoryTest {
                         step + 1, step, leaf -> randomTokenBlocks(setup, stepIndex, leaf, MICRO_BATCH * ACCUMULATE));
                 assertThat(decision.apply()).isTrue();
                 observed.add(decision);
-                observed.add(device.validationLoss(0, randomTokenBlocks(setup, -1, 1, MICRO_BATCH), () -> false)
+                observed.add(device.validationLoss(0, 0, randomTokenBlocks(setup, -1, 1, MICRO_BATCH), () -> false)
                         .loss());
             }
             for (Bucket bucket : device.memory().buckets().buckets()) {

@@ -89,7 +89,7 @@ class ValidationMeanTest {
                 int[] tokens = IntStream.range(batch * size, (batch + 1) * size)
                         .flatMap(i -> Arrays.stream(samples.get(i % SAMPLES)))
                         .toArray();
-                losses.add(device.validationLoss(batch, tokens, () -> false));
+                losses.add(device.validationLoss(0, batch, tokens, () -> false));
             }
         }
         return ValidationLosses.mean(List.of(new ValidationLosses(0, losses)));

@@ -2,6 +2,8 @@ package org.steelworks.core.reward;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.reward.RewardFunction.Answer;
 import org.steelworks.core.reward.RewardFunction.ScoredAnswer;
@@ -42,6 +44,13 @@ public record Episode(int[] prompt, int[] completion, boolean isCutOff, ScoredAn
                 !answer.hasStopToken(),
                 score,
                 null);
+    }
+
+    /** Returns the episodes of single answers to one prompt. */
+    public static List<Episode> ofAll(int[] prompt, List<Answer> answers, List<ScoredAnswer> scores) {
+        return IntStream.range(0, answers.size())
+                .mapToObj(i -> of(prompt, answers.get(i), scores.get(i)))
+                .toList();
     }
 
     /** The number of tokens that the model has sampled. */

@@ -12,8 +12,15 @@ public interface Policy {
      * @param episode its index in the task's group
      * @param appended the prompt in the first turn. Later, the IDs that follow the episode's last sampled token
      * @param maxNewTokens the maximum length of the turn, at least 1
+     * @param episodeTokens the maximum number of all tokens after the prompt, with the replies
      */
-    record Request(int task, int episode, int[] appended, int maxNewTokens) {}
+    @SuppressWarnings("ArrayRecordComponent")
+    record Request(int task, int episode, int[] appended, int maxNewTokens, int episodeTokens) {
+        /** Creates a request for a turn that may use up the episode's tokens, if it is the first. */
+        public Request(int task, int episode, int[] appended, int maxNewTokens) {
+            this(task, episode, appended, maxNewTokens, maxNewTokens);
+        }
+    }
 
     /** One attempt at a batch of episodes, with their caches. */
     interface Attempt extends AutoCloseable {
@@ -29,6 +36,11 @@ public interface Policy {
         void close();
     }
 
-    /** Starts the episodes from their beginning. Equal requests give equal turns in every attempt. */
+    /** The largest number of tasks in one attempt. It must not depend on the machine, because it affects the tokens. */
+    default int maxTasks() {
+        return Integer.MAX_VALUE;
+    }
+
+    /** Starts episodes from their beginning. Equal requests give equal turns in every attempt. */
     Attempt begin();
 }

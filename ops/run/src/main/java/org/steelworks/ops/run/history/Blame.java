@@ -1,6 +1,7 @@
 package org.steelworks.ops.run.history;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -95,9 +96,8 @@ public record Blame(long step, List<ScoredSample> samples, List<Long> skip) {
         for (long number = range.first(); number < range.end(); number++) {
             Sample sample = stepSamples.sample(number);
             if (!sample.skipped()) {
-                int[] tokens = new int[state.data().blocks().blockLength()];
-                state.data().blocks().read(number, tokens, 0);
-                SampleScore score = state.device().score(number, tokens);
+                int[] tokens = tokens(state, number);
+                SampleScore score = state.device().scoreInStep(number, index -> tokens(state, index));
                 scored.add(new ScoredSample(
                         sample,
                         score.loss(),
@@ -106,6 +106,16 @@ public record Blame(long step, List<ScoredSample> samples, List<Long> skip) {
             }
         }
         return scored;
+    }
+
+    private static int[] tokens(Replay state, long sample) {
+        int[] tokens = new int[state.data().blocks().blockLength()];
+        try {
+            state.data().blocks().read(sample, tokens, 0);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return tokens;
     }
 
     private static IntPredicate highestLossPositions(float[] losses) {
