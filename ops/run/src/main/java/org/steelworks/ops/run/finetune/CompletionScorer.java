@@ -1,5 +1,6 @@
 package org.steelworks.ops.run.finetune;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -11,8 +12,11 @@ import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.reward.RewardFunction;
+import org.steelworks.core.reward.RewardFunction.Answer;
+import org.steelworks.core.reward.RewardFunction.ScoredAnswer;
 import org.steelworks.core.reward.ScoringProgram;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.data.clean.Verdict;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.eval.task.answer.ExtractedAnswer;
 import org.steelworks.eval.task.answer.FinalAnswer;
@@ -30,21 +34,30 @@ public final class CompletionScorer implements RewardFunction {
     private final Path folder;
     private final boolean includesPrompt;
     private final List<Integer> listedEnds;
-    /** Null if a program computes the rewards. */
+    /** Null if a program or an environment computes the rewards. */
     private final RewardRule rule;
-    /** Null if a rule computes the rewards. */
+    /** Null if the recipe has none. It starts when the first score is needed. */
     private final RewardProgram program;
 
     private Tokenizer tokenizer;
     private Tokenizer earlierTokenizer;
 
+    /**
+     * An episode that has ended.
+     *
+     * @param row the task's dataset row, as JSON
+     * @param completion the text of the model's last turn
+     * @param messages the whole conversation, in the format of OpenAI's API
+     */
+    record Finished(String row, String prompt, String completion, boolean isCutOff, ArrayNode messages) {}
+
     /** @param folder the folder of the run's tokenizer */
-    CompletionScorer(ObjectiveSpec.Grpo settings, Path folder) {
+    public CompletionScorer(ObjectiveSpec.Grpo settings, Path folder) {
         this.folder = folder;
         this.includesPrompt = settings.seesAll();
         this.listedEnds = settings.listedEnds();
         boolean usesProgram = !settings.command().isEmpty();
-        this.rule = usesProgram ? null : RewardRule.named(settings.reward());
+        this.rule = usesProgram || settings.reward().isEmpty() ? null : RewardRule.named(settings.reward());
         this.program = usesProgram
                 ? new RewardProgram(settings.command(), ScoringProgram.DEFAULT_TIMEOUT, settings.confined())
                 : null;
@@ -90,14 +103,42 @@ public final class CompletionScorer implements RewardFunction {
         return completions.stream()
                 .map(completion -> {
                     heartbeat.run();
-                    String text = row.hasCurrentScoring()
-                            ? TextGenerator.text(
-                                    tokenizer(row), completion.ids(), completion.hasStopToken() && row.dropsEndToken())
-                            : tokenizer(row).decode(completion.ids(), true);
+                    String text = text(row, completion);
                     return program == null
                             ? scoreWithRule(row, completion, text, ruleInput(row, prompt, completion, text))
                             : scoreWithProgram(row, promptText, completion, text, heartbeat);
                 })
+                .toList();
+    }
+
+    @Override
+    public String text(String row, Answer answer) {
+        return text(RewardRow.of(row), answer);
+    }
+
+    private String text(RewardRow row, Answer answer) {
+        return row.hasCurrentScoring()
+                ? TextGenerator.text(tokenizer(row), answer.ids(), answer.hasStopToken() && row.dropsEndToken())
+                : tokenizer(row).decode(answer.ids(), true);
+    }
+
+    /** Whether the recipe has a reward program. */
+    boolean hasProgram() {
+        return program != null;
+    }
+
+    /** Returns the program's score for each episode, in order. Without a program, each reward is 0. */
+    List<ScoredAnswer> scoreEpisodes(List<Finished> episodes, Runnable heartbeat) {
+        return episodes.stream()
+                .map(episode -> scored(
+                        episode.completion(),
+                        program == null
+                                ? 0
+                                : program.reward(
+                                        RewardRow.of(episode.row())
+                                                .line(episode.prompt(), episode.completion(), episode.isCutOff()),
+                                        heartbeat),
+                        episode.isCutOff()))
                 .toList();
     }
 
@@ -163,7 +204,11 @@ public final class CompletionScorer implements RewardFunction {
     private ScoredAnswer scoreWithProgram(
             RewardRow row, String promptText, Answer completion, String text, Runnable heartbeat) {
         double reward = program.reward(row.line(promptText, text, !completion.hasStopToken()), heartbeat);
-        Verdict fallbackVerdict = completion.hasStopToken() ? Verdict.WRONG : Verdict.CUT_OFF;
+        return scored(text, reward, !completion.hasStopToken());
+    }
+
+    private static ScoredAnswer scored(String text, double reward, boolean isCutOff) {
+        Verdict fallbackVerdict = isCutOff ? Verdict.CUT_OFF : Verdict.WRONG;
         return new ScoredAnswer(text, reward, reward > 0 ? Verdict.RIGHT : fallbackVerdict);
     }
 
