@@ -16,7 +16,6 @@ import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.reward.RewardFunction.Answer;
 import org.steelworks.core.reward.RewardFunction.ScoredAnswer;
 import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.data.clean.Verdict;
 
 /**
  * Gives each answer its position as the reward. Audits cannot use the run's rewards: a reward program may be random, and
