@@ -40,6 +40,7 @@ import org.steelworks.core.step.StepMachine;
 import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.model.ComputeCancelled;
+import org.steelworks.gpu.objective.MissingRewardRule;
 import org.steelworks.gpu.reduce.BucketReducer;
 import org.steelworks.gpu.state.MachineWeights;
 import org.steelworks.gpu.state.UnusedPages;
@@ -366,6 +367,9 @@ final class DeviceTasks {
     }
 
     void apply(Decision decision, int[] buckets) {
+        MissingRewardRule.failure(setup.objective(), decision.step(), decision.figures())
+                .ifPresent(reason ->
+                        agentExecutor.accept(() -> report.accept(new StepNotice.Failed(machine.generation(), reason))));
         String name = "apply step " + decision.step();
         IntConsumer onUpdated = bucket -> agentExecutor.accept(() -> machine.onUpdated(decision.step(), bucket));
         Consumer<BitSet> onApplied = lost -> machine.onApplied(decision.step(), buckets, lost, System.nanoTime());
