@@ -185,6 +185,15 @@ public enum ReasonCode {
             + " with each line. If it ever prints a second line for one input, rewards may be wrong until that line"
             + " arrives and fails the job. To rule that out, run it directly on Linux, and let its main thread read"
             + " standard input with a blocking call"),
+    ENVIRONMENT_FULL("the environment {0} is full, and {1:episode} must wait for other clients or workers. A higher"
+            + " max_concurrent_envs on the server avoids the wait"),
+    ENVIRONMENT_RETRIED("the environment {0} will be tried again, because it {1}"),
+    ENVIRONMENT_SLOW("the environment {0} has not answered yet"),
+    ENVIRONMENT_IGNORES_SEED("the environment {0} began the episodes of one group differently, although they had the"
+            + " same seed and arguments. Their rewards then compare different tasks. Let its reset use the seed, or"
+            + " choose the task with the row's reset. The server drops arguments that its reset does not declare"),
+    ALL_CALLS_FAILED("every call to the environment {0} has failed so far. The first error was '{1}'. Read the"
+            + " episodes, and check the tools and the model's call format"),
     NON_FINITE("step {0} is not finite ({1})"),
     NON_FINITE_RETRIED("{0}: other workers compute it again"),
     NON_FINITE_SKIPPED("{0} twice with the same result: it is skipped as train.non_finite says"),

@@ -58,6 +58,14 @@ public interface Environment extends AutoCloseable {
      */
     <T> T play(List<Start> starts, Function<Sessions, T> attempt, Runnable onProgress);
 
+    /**
+     * Returns how many episodes the environment can hold at once, from 1 to {@code wanted}. It waits and fails like
+     * {@link #play}.
+     */
+    default int capacity(int wanted, Runnable onProgress) {
+        return wanted;
+    }
+
     /** Returns what the user must know about the environment so far, or an empty reason. */
     Reason warning();
 

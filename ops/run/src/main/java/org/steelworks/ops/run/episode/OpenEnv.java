@@ -1,0 +1,225 @@
+package org.steelworks.ops.run.episode;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.reward.RewardFailed;
+import org.steelworks.core.spec.EnvironmentSpec;
+import org.steelworks.ops.run.episode.EnvironmentFault.Kind;
+
+/**
+ * An environment on an OpenEnv server. A batch holds one WebSocket for each episode, and releases all of them before it
+ * waits or ends. {@link OpenEnvRetryRule} decides what follows a fault. Only {@link #close} may be called from another
+ * thread.
+ */
+public final class OpenEnv implements Environment {
+    /** A few failed calls are normal for an untrained model. */
+    private static final int FAILED_CALLS_TO_WARN = 8;
+
+    private final OpenEnvServer server;
+    private final OpenEnvLimits limits;
+    private final OpenEnvWaits waits;
+    private final String field;
+    private volatile List<OpenEnvSocket> sockets = List.of();
+
+    /** The actions of a server without tools, once they are known. */
+    private @Nullable ActionSpace schemaActions;
+
+    private Duration longestBatch = Duration.ZERO;
+    private boolean hasUnequalOpenings;
+    private boolean hasSuccessfulCall;
+    private long failedCalls;
+    private String firstError = "";
+
+    private OpenEnv(
+            EnvironmentSpec spec, Consumer<Reason> onWait, OpenEnvLimits limits, Map<String, String> variables) {
+        this.server = new OpenEnvServer(spec.url(), variables, limits);
+        this.limits = limits;
+        this.waits = new OpenEnvWaits(server.toString(), limits, onWait);
+        this.field = spec.observation();
+    }
+
+    /**
+     * Returns a client, and contacts nothing.
+     *
+     * @param onWait learns why the client waits, and gets an empty reason when it continues
+     * @throws RewardFailed if the URL is invalid
+     */
+    public static Environment connect(EnvironmentSpec spec, Consumer<Reason> onWait) {
+        return connect(spec, onWait, OpenEnvLimits.of(System.getenv()), System.getenv());
+    }
+
+    /** @param variables those that name proxies and certificate authorities */
+    public static Environment connect(
+            EnvironmentSpec spec, Consumer<Reason> onWait, OpenEnvLimits limits, Map<String, String> variables) {
+        return new OpenEnv(spec, onWait, limits, variables);
+    }
+
+    @Override
+    public <T> T play(List<Start> starts, Function<Sessions, T> attempt, Runnable onProgress) {
+        Supplier<T> batch = () -> {
+            OpenEnvSessions sessions = new OpenEnvSessions(sockets, waits, field, this::count, onProgress);
+            schemaActions = sessions.begin(starts, schemaActions, server);
+            waits.announce(Reason.NONE);
+            compareOpenings(starts, sessions.openings());
+            return attempt.apply(sessions);
+        };
+        return retry(starts.size(), () -> withSockets(starts.size(), batch, onProgress), onProgress);
+    }
+
+    /** A server states its capacity only when it is full, so this opens the sessions. It starts no episode. */
+    @Override
+    public int capacity(int wanted, Runnable onProgress) {
+        Supplier<Integer> admitted = () -> waits.all(
+                        sockets.stream()
+                                .map(socket -> socket.ask("state", null))
+                                .toList(),
+                        "state",
+                        onProgress)
+                .size();
+        return retry(
+                wanted,
+                () -> {
+                    try {
+                        return withSockets(wanted, admitted, onProgress);
+                    } catch (EnvironmentFault fault) {
+                        if (fault.kind() != Kind.FULL) {
+                            throw fault;
+                        }
+                        return Math.max(1, Math.min(wanted, fault.capacity()));
+                    }
+                },
+                onProgress);
+    }
+
+    private <T> T retry(int episodes, Supplier<T> attempt, Runnable onProgress) {
+        int broken = 0;
+        int streak = 0;
+        long streakStartNs = 0;
+        Kind previous = null;
+        try {
+            while (true) {
+                long startNs = System.nanoTime();
+                try {
+                    T result = attempt.get();
+                    longestBatch = OpenEnvLimits.max(longestBatch, since(startNs));
+                    return result;
+                } catch (EnvironmentFault fault) {
+                    // A proxy may alternate between both kinds during one outage.
+                    Kind kind = fault.kind() == Kind.REFUSED ? Kind.UNREACHABLE : fault.kind();
+                    streak = kind == previous ? streak + 1 : 1;
+                    streakStartNs = kind == previous ? streakStartNs : System.nanoTime();
+                    broken += kind == Kind.BROKEN ? 1 : 0;
+                    previous = kind;
+                    pauseOrFail(
+                            new OpenEnvRetryRule.Facts(
+                                    fault,
+                                    episodes,
+                                    broken,
+                                    streak,
+                                    since(streakStartNs),
+                                    since(startNs),
+                                    longestBatch),
+                            onProgress);
+                }
+            }
+        } finally {
+            waits.announce(Reason.NONE);
+        }
+    }
+
+    private static Duration since(long startNs) {
+        return Duration.ofNanos(System.nanoTime() - startNs);
+    }
+
+    private void pauseOrFail(OpenEnvRetryRule.Facts facts, Runnable onProgress) {
+        OpenEnvRetryRule.Decision decision = OpenEnvRetryRule.decide(
+                facts, limits, ThreadLocalRandom.current().nextDouble());
+        if (decision instanceof OpenEnvRetryRule.Fail failure) {
+            throw new RewardFailed("the environment " + server + " " + failure.problem());
+        }
+        if (facts.fault().kind() == Kind.FULL) {
+            waits.announce(ReasonCode.ENVIRONMENT_FULL.of(server, facts.episodes()));
+        } else {
+            // Another program may answer after a restart.
+            schemaActions = null;
+            waits.announce(
+                    ReasonCode.ENVIRONMENT_RETRIED.of(server, facts.fault().problem()));
+        }
+        waits.atMost(((OpenEnvRetryRule.Retry) decision).pause(), new CompletableFuture<Void>(), onProgress);
+    }
+
+    private <T> T withSockets(int count, Supplier<T> work, Runnable onProgress) {
+        List<OpenEnvSocket> opened = Stream.generate(() -> new OpenEnvSocket(limits, waits::onData))
+                .limit(count)
+                .toList();
+        sockets = opened;
+        try {
+            waits.requireOpen();
+            waits.all(opened.stream().map(socket -> socket.open(server)).toList(), "a new connection", onProgress);
+            T result = work.get();
+            release(onProgress);
+            return result;
+        } catch (EnvironmentFault fault) {
+            // A full server closes connections, which may be noticed before its reason.
+            EnvironmentFault cause = opened.stream()
+                    .flatMap(socket -> socket.fault().stream())
+                    .filter(seen -> seen.kind() == Kind.FULL && fault.kind() == Kind.BROKEN)
+                    .findFirst()
+                    .orElse(fault);
+            if (cause.kind() == Kind.FULL) {
+                release(onProgress);
+            }
+            throw cause;
+        } finally {
+            opened.forEach(OpenEnvSocket::abort);
+            sockets = List.of();
+        }
+    }
+
+    /** Waits briefly until the server has freed the sessions. Otherwise the next batch could find it full. */
+    private void release(Runnable onProgress) {
+        CompletableFuture<?>[] released =
+                sockets.stream().map(OpenEnvSocket::release).toArray(CompletableFuture<?>[]::new);
+        waits.atMost(limits.pause().multipliedBy(2), CompletableFuture.allOf(released), onProgress);
+    }
+
+    private void compareOpenings(List<Start> starts, List<Opening> openings) {
+        Map<Start, Opening> first = new HashMap<>();
+        for (int i = 0; i < starts.size(); i++) {
+            Opening earlier = first.putIfAbsent(starts.get(i), openings.get(i));
+            hasUnequalOpenings |= earlier != null && !earlier.equals(openings.get(i));
+        }
+    }
+
+    private void count(Reply reply) {
+        hasSuccessfulCall |= !reply.isError();
+        if (reply.isError() && failedCalls++ == 0) {
+            firstError = EnvironmentFault.quote(reply.text());
+        }
+    }
+
+    @Override
+    public Reason warning() {
+        Reason unequal = hasUnequalOpenings ? ReasonCode.ENVIRONMENT_IGNORES_SEED.of(server) : Reason.NONE;
+        return failedCalls >= FAILED_CALLS_TO_WARN && !hasSuccessfulCall
+                ? unequal.and(ReasonCode.ALL_CALLS_FAILED.of(server, firstError))
+                : unequal;
+    }
+
+    @Override
+    public void close() {
+        waits.close();
+        sockets.forEach(OpenEnvSocket::abort);
+    }
+}
