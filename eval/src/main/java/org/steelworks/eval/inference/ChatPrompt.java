@@ -4,10 +4,13 @@ import java.io.IOException;
 import java.time.Clock;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.steelworks.data.finetune.example.TemplateRule;
@@ -63,6 +66,11 @@ public final class ChatPrompt {
     /** @param text the template to use instead of the tokenizer's */
     static ChatPrompt of(Tokenizer tokenizer, Optional<ChatTemplateText> text) throws IOException {
         return of(tokenizer, text, Clock.system(ZoneId.systemDefault()));
+    }
+
+    /** Returns the format that renders prompts with the fixed date of training. Without a template, it is ChatML. */
+    public static ChatPrompt forTraining(Tokenizer tokenizer, Optional<ChatTemplateText> text) throws IOException {
+        return of(tokenizer, text, Clock.fixed(ModelTemplate.FIXED_DATE.toInstant(ZoneOffset.UTC), ZoneOffset.UTC));
     }
 
     /** @param clock provides the date for templates that include it */
@@ -141,13 +149,22 @@ public final class ChatPrompt {
         return Reasoning.endsWithOpenTag(prompt.toString().substring(prompt.endOfMessages()));
     }
 
-    private MarkedText render(ChatRequest request) {
+    /**
+     * Returns the text of a request's prompt.
+     *
+     * @throws RefusedConversation if the template rejects the request
+     */
+    public MarkedText render(ChatRequest request) {
         try {
             return renderer.prompt(request, LocalDateTime.now(clock));
         } catch (UnknownConstruct e) {
             throw new RefusedConversation("the model's chat template cannot render this conversation: " + e.getMessage()
                     + ", which is not supported");
         }
+    }
+
+    public ChatRenderer renderer() {
+        return renderer;
     }
 
     /** The token that ends an answer, or empty if there is none. */
@@ -165,6 +182,15 @@ public final class ChatPrompt {
         return reasoningTags().open()
                 + reasoningTags().close()
                 + toolCallFormats().stream().map(CallFormat::text).collect(Collectors.joining("\n"));
+    }
+
+    /** The special tokens in the {@link #markup}. */
+    public Set<Integer> markupIds() {
+        String markup = markup();
+        return tokenizer.specialTokens().byText().entrySet().stream()
+                .filter(token -> markup.contains(token.getKey()))
+                .map(Map.Entry::getValue)
+                .collect(Collectors.toSet());
     }
 
     /** The tags in which the model would reason. */

@@ -65,6 +65,12 @@ final class ConventionReader {
         return ofRun(run, tokenizerOf(run), Optional.of(spec), false);
     }
 
+    static ModelConventions ofTokenizer(Path folder) throws IOException {
+        return folder.endsWith(ModelFolder.TOKENIZER)
+                ? ofRun(folder.toAbsolutePath().getParent(), Optional.of(folder), Optional.empty(), false)
+                : ofFolder(folder, Optional.of(folder), Optional.empty());
+    }
+
     private static Optional<Path> tokenizerOf(Path run) {
         return Optional.of(run.resolve(ModelFolder.TOKENIZER)).filter(ModelFolder::hasTokenizer);
     }

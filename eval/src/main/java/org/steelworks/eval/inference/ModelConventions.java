@@ -88,6 +88,11 @@ public final class ModelConventions {
         return ConventionReader.insideRun(run, spec);
     }
 
+    /** Reads the chat format that belongs to a tokenizer's folder, which may be that of a run. */
+    public static ModelConventions ofTokenizer(Path folder) throws IOException {
+        return ConventionReader.ofTokenizer(folder);
+    }
+
     /** Returns the conventions of random weights. The tokenizer may be null. */
     public static ModelConventions untrained(ModelSpec spec, Path tokenizer) throws IOException {
         return ConventionReader.untrained(spec, tokenizer);

@@ -181,6 +181,9 @@ public enum ReasonCode {
             + " model, start from its run or adapter, because quantizing again may lose that training"),
     QUANTIZING_LACKS_MEMORY("the control node has too little memory"),
     QUANTIZING_LACKS_DATA("the control node has no row of the run's data"),
+    TEMPLATE_REWRITES_TURNS(
+            "the chat template rewrites earlier turns, for example to drop their reasoning. An episode keeps"
+                    + " each turn as it was generated, so a server will show the model another context. Check the trained model through steel serve"),
     REWARD_UNCONFIRMED("the replies of the reward program {0} cannot be confirmed, because it is not seen to finish"
             + " with each line. If it ever prints a second line for one input, rewards may be wrong until that line"
             + " arrives and fails the job. To rule that out, run it directly on Linux, and let its main thread read"

@@ -1,6 +1,7 @@
 package org.steelworks.text.chat;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -55,6 +56,9 @@ public record CallFormat(
     private static final Pattern LABELLED_ID =
             Pattern.compile("(?:,\\s*\"id\"\\s*:\\s*\"" + ID_PLACEHOLDER + "\")|\\[CALL_ID]" + ID_PLACEHOLDER);
 
+    private static final Pattern WRITTEN_ID =
+            Pattern.compile("(?:}\\s*,\\s*\"id\"\\s*:\\s*\"|\\[CALL_ID]\\s*)([A-Za-z0-9]{9})(?![\\w-])");
+
     /** The format of {@link ToolCall#text}. */
     public static final CallFormat PLAIN =
             of(PROBE.text() + "\n" + PROBE.text()).orElseThrow();
@@ -92,6 +96,11 @@ public record CallFormat(
     /** Removes the call ID and its key or tag from a format string, because Mistral's models often omit them. */
     public static String withoutId(String part) {
         return LABELLED_ID.matcher(part).replaceAll("");
+    }
+
+    /** Returns the call IDs that an answer writes with their key or tag, in order. */
+    public static List<String> idsIn(String answer) {
+        return WRITTEN_ID.matcher(answer).results().map(id -> id.group(1)).toList();
     }
 
     CallFormat withPythonTagPrefix() {

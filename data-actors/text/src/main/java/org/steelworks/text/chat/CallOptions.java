@@ -10,9 +10,13 @@ import java.util.Map;
  * @param formats the call formats that the model may use
  * @param schemas the {@code parameters} of each callable function, by name
  * @param constraints the constraint of each function whose arguments must follow its schema, by name
+ * @param allowsUnknown whether a well-formed call of a function without a schema is a call, and not text
  */
 public record CallOptions(
-        List<CallFormat> formats, Map<String, JsonNode> schemas, Map<String, Constraint> constraints) {
+        List<CallFormat> formats,
+        Map<String, JsonNode> schemas,
+        Map<String, Constraint> constraints,
+        boolean allowsUnknown) {
     public static final CallOptions NONE = new CallOptions(List.of(), Map.of());
 
     /**
@@ -22,6 +26,11 @@ public record CallOptions(
     public interface Constraint {
         /** Whether constrained decoding could have written these arguments. */
         boolean allows(CallFormat.Arguments syntax, String arguments);
+    }
+
+    /** Options for the functions that have a schema. */
+    public CallOptions(List<CallFormat> formats, Map<String, JsonNode> schemas, Map<String, Constraint> constraints) {
+        this(formats, schemas, constraints, false);
     }
 
     /** Options without constraints. */

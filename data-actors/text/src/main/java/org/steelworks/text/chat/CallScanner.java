@@ -9,8 +9,8 @@ import org.steelworks.text.chat.ParsedAnswer.Call;
 
 /**
  * Separates tool calls from text in a streamed answer. The result does not depend on chunk boundaries. A call is
- * treated as text if it is malformed, incomplete, inside reasoning tags or names an unknown function. Whitespace next
- * to a call is dropped.
+ * treated as text if it is malformed, incomplete, inside reasoning tags or names an unknown function, unless the
+ * options allow that. Whitespace next to a call is dropped.
  *
  * <p>An XML call may lack its outer opening tag. An XML call or a JSON object may lack its closing tag at the end of a
  * complete answer, and an XML call also before another call.

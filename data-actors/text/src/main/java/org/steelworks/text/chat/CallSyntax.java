@@ -6,8 +6,10 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.Set;
@@ -29,6 +31,8 @@ final class CallSyntax {
     private static final Pattern NOTHING = Pattern.compile("(?!)");
     /** The length is limited, because the start of a call is matched again at each character. */
     private static final String ID = "[\\w-]{1,256}+";
+
+    private static final String ANY_NAME = "[\\w.-]{1,128}+";
 
     private static final String SPACE = "\\s*+";
     private static final Set<String> METADATA_KEYS = Set.of("name", "id", "type");
@@ -65,10 +69,12 @@ final class CallSyntax {
         arguments = format.arguments();
         isObject = format.isJsonObject();
         isBare = format.opening().isEmpty();
+        Stream<String> names = Stream.concat(
+                options.schemas().keySet().stream().map(Pattern::quote),
+                options.allowsUnknown() ? Stream.of(ANY_NAME) : Stream.empty());
         String name = isObject
                 ? "()"
-                : options.schemas().keySet().stream().map(Pattern::quote).collect(Collectors.joining("|", "(", ")"))
-                        + lenientPattern(format.beforeArguments());
+                : names.collect(Collectors.joining("|", "(", ")")) + lenientPattern(format.beforeArguments());
         String head = SPACE + name + SPACE + "\\" + arguments.firstCharacter;
         int terminatorLength = format.terminator().length();
         String opening = lenientPattern(format.opening());
@@ -112,7 +118,7 @@ final class CallSyntax {
                     case XML ->
                         XmlArguments.parse(
                                         text,
-                                        options.schemas().get(name),
+                                        options.schemas().getOrDefault(name, MissingNode.getInstance()),
                                         options.constraints().containsKey(name))
                                 .map(values -> new Call(name, ToolText.json(values)));
                 };
@@ -127,12 +133,24 @@ final class CallSyntax {
     private Optional<Call> parseJson(String name, String json) {
         try {
             Call call = isObject ? parseCallObject(json) : new Call(name, json);
-            return options.schemas().containsKey(call.name()) && isJsonObject(call.arguments())
+            return isCallable(call.name(), json) && isJsonObject(call.arguments())
                     ? Optional.of(new Call(call.name(), withUniqueKeys(call.arguments())))
                     : Optional.empty();
         } catch (IOException e) {
             return Optional.empty();
         }
+    }
+
+    /** Without a tag or a key for the arguments, an object such as {@code {"name": "Ada"}} is an ordinary answer. */
+    private boolean isCallable(String name, String json) throws IOException {
+        if (options.schemas().containsKey(name)) {
+            return true;
+        }
+        if (!options.allowsUnknown() || !name.matches(ANY_NAME)) {
+            return false;
+        }
+        JsonNode call = EXACT_NUMBERS.readTree(json);
+        return !isBare || call.has("arguments") || call.has("parameters");
     }
 
     /** A repeated key keeps its last value, because the parsers of clients differ in that. */

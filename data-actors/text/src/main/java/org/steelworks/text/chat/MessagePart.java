@@ -32,7 +32,7 @@ public enum MessagePart {
 
     /** The index of the message that a mark belongs to, or -1. */
     public static int message(char mark) {
-        return mark < FIRST_MARK ? -1 : (mark - FIRST_MARK) / COUNT;
+        return mark < FIRST_MARK || mark == MarkedText.LITERAL ? -1 : (mark - FIRST_MARK) / COUNT;
     }
 
     /**

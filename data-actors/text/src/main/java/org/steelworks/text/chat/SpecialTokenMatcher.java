@@ -87,7 +87,8 @@ public final class SpecialTokenMatcher {
         boolean isLiteral = false;
         int searchFrom = 0;
         while (token.find(searchFrom)) {
-            if (text.containsMessageText(token.start(), token.end()) && special.contains(token.group())) {
+            if (text.containsMessageText(token.start(), token.end())
+                    && (special.contains(token.group()) || text.containsLiteral(token.start(), token.end()))) {
                 isLiteral = true;
                 searchFrom = token.start() + 1;
                 continue;

@@ -15,6 +15,9 @@ public final class MarkedText {
     /** The mark of a message's text whose exact origin is not tracked. */
     public static final char MESSAGE = 1;
 
+    /** The mark of a message's character that is not part of any added token, special or not. */
+    public static final char LITERAL = Character.MAX_VALUE;
+
     private final String text;
     /** One mark per character of the text. */
     private final String marks;
@@ -58,6 +61,11 @@ public final class MarkedText {
             }
         }
         return false;
+    }
+
+    /** Whether any character in {@code [from, to)} is marked as {@link #LITERAL}. */
+    public boolean containsLiteral(int from, int to) {
+        return marks.substring(from, to).indexOf(LITERAL) >= 0;
     }
 
     /** The index after the last character that comes from a message, or 0 if there is none. */
