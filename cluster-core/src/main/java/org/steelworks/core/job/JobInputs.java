@@ -9,7 +9,8 @@ import java.util.stream.Stream;
  * Everything that a job may use, as it was resolved and checked at submit.
  *
  * @param reads absolute paths and S3 URLs; a folder includes its contents
- * @param writes absolute paths and S3 URLs of folders that the job adds files to, and the URLs of its trackers
+ * @param writes absolute paths and S3 URLs of folders that the job adds files to, and the URLs of its trackers and
+ *     environments
  * @param hubModels {@code owner/name}
  * @param programs whole command lines
  */

@@ -28,6 +28,7 @@ import org.steelworks.core.progress.Progress;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.reward.RewardFunction;
+import org.steelworks.core.reward.Transcript;
 import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.DistillSpec;
@@ -180,6 +181,8 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 FeedbackSpec.Weight.class,
                 EnvironmentSpec.class,
                 EnvironmentSpec.Total.class,
+                Transcript.class,
+                Transcript.Message.class,
                 LoraSpec.BaseFormat.class);
     }
 }

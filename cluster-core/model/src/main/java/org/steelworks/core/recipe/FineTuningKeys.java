@@ -20,7 +20,10 @@ final class FineTuningKeys {
 
     private FineTuningKeys() {}
 
-    static void check(RecipeValues values) {
+    static void check(RunKind kind, RecipeValues values) {
+        if (kind.hasRewards()) {
+            ObjectiveKeys.checkFeedback(values);
+        }
         if (values.getLong("train.steps") > 0 && values.getDouble("train.epochs") > 0) {
             values.addContradiction(
                     "train.epochs", "train.steps is given, too", "Set either train.steps or train.epochs");
@@ -142,7 +145,7 @@ final class FineTuningKeys {
     private static ObjectiveSpec.Grpo grpo(RecipeValues values) {
         List<String> command = ((List<?>) values.get("grpo.reward.command"))
                 .stream().map(String.class::cast).toList();
-        FeedbackSpec feedback = FeedbackKeys.read(values);
+        FeedbackSpec feedback = ObjectiveKeys.feedback(values);
         return new ObjectiveSpec.Grpo(
                 values.getInt("grpo.completions"),
                 values.getInt("grpo.prompt_tokens"),
@@ -154,7 +157,7 @@ final class FineTuningKeys {
                 values.getDouble("grpo.entropy"),
                 values.text("grpo.scale_rewards").equals("group"),
                 values.choice("grpo.mean", ObjectiveSpec.Mean.class),
-                command.isEmpty() && !feedback.hasEnvironment() ? values.text("grpo.reward.name") : "",
+                command.isEmpty() && !feedback.hasEnvironment() ? ObjectiveKeys.builtInReward(values) : "",
                 command,
                 values.text("grpo.reward.sees").equals("all"),
                 false,

@@ -39,6 +39,7 @@ public record FixedRecipeKeys(
     public static final String REFERENCE = "dpo.reference";
     public static final String TEACHER = "distill.teacher";
     public static final String REWARD_COMMAND = "grpo.reward.command";
+    public static final String ENVIRONMENT_URL = "grpo.environment.url";
     public static final String TRAIN_DATA = "data.train";
     public static final String VALIDATION_DATA = "data.validation";
 
@@ -57,6 +58,7 @@ public record FixedRecipeKeys(
             TEACHER,
             "fork.run",
             REWARD_COMMAND,
+            ENVIRONMENT_URL,
             "prepare.in",
             "prepare.recipe",
             "eval.model",
@@ -66,6 +68,8 @@ public record FixedRecipeKeys(
             VALIDATE_EVERY,
             VALIDATE_BATCHES,
             RECOMPUTE_LAYERS,
+            ENVIRONMENT_URL,
+            ObjectiveKeys.COPIES,
             "data.max_bad",
             "prepare.trace",
             "prepare.trace_sample");
@@ -88,7 +92,8 @@ public record FixedRecipeKeys(
         for (Setting setting : recipeValues.settings(kind)) {
             String key = setting.key();
             // A recipe may name the tokenizer that is also its default, so not even the key's presence is compared.
-            if (!mayChange(key) && !key.equals(TOKENIZER)) {
+            // An environment may move, but a run cannot gain or lose it.
+            if ((!mayChange(key) && !key.equals(TOKENIZER)) || key.equals(ENVIRONMENT_URL)) {
                 values.put(key, text(setting, recipeValues.get(key)));
             }
         }
@@ -196,6 +201,10 @@ public record FixedRecipeKeys(
                 requested.equals("null") || recorded.equals("null")
                         ? ""
                         : " (`steel fork` continues a run with another teacher)";
+            case ENVIRONMENT_URL ->
+                " (a run cannot gain or lose its environment: start a new run with model.init: RUN@STEP)";
+            case ObjectiveKeys.RECORD ->
+                " (a run records either all of its steps or none: start a new run with model.init: RUN@STEP)";
             default -> ForkKeyRule.accepts(key) ? " (`steel fork` continues a run with another value)" : "";
         };
     }

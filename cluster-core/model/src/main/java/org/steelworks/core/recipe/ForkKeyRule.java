@@ -12,7 +12,8 @@ public final class ForkKeyRule {
     /** Describes the changeable settings, for error messages. */
     public static final String ALLOWED =
             "the learning rate and its schedule, the number of steps, the optimizer's settings, the weights"
-                    + " of data.train, the loss, the section distill, validation, train.recompute_layers, checkpoints and workers";
+                    + " of data.train, the loss, the section distill, validation, train.recompute_layers,"
+                    + " grpo.environment.url, grpo.reward.copies, checkpoints and workers";
 
     private static final List<String> RECORDED_SECTIONS = List.of("train.optimizer", "train.schedule", "train.loss");
 
@@ -39,6 +40,8 @@ public final class ForkKeyRule {
     private static final List<String> OPERATIONAL_SECTIONS = List.of(
             "train.recompute_layers",
             "data.max_bad",
+            FixedRecipeKeys.ENVIRONMENT_URL,
+            ObjectiveKeys.COPIES,
             "checkpoint",
             "track",
             "cluster.workers",

@@ -9,9 +9,12 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.steelworks.core.recipe.ScalarTypes.Decimal;
+import org.steelworks.core.recipe.ValueType.InvalidValueException;
 import org.steelworks.core.recipe.YamlValue.Scalar;
+import org.steelworks.core.spec.FeedbackSpec.Weight;
 
 /** Types of keys that take a list of strings, numbers or recipes. */
 final class ListTypes {
@@ -156,6 +159,59 @@ final class ListTypes {
                     .addObject()
                     .put("$ref", "#");
             return schema;
+        }
+    }
+
+    /** A map from the names of rewards to their factors. It is read as a list of {@link Weight}s, sorted by name. */
+    record Weights() implements ValueType {
+        private static final int MAX_NAMES = 16;
+        private static final String NAME = "\\w{1,40}";
+        private static final ValueType FACTOR =
+                new ScalarTypes.Decimal(Double.NEGATIVE_INFINITY, true, Double.POSITIVE_INFINITY);
+
+        @Override
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
+            if (!(value instanceof YamlValue.Mapping map)) {
+                throw new InvalidValueException(value.location(), "is " + value.describe());
+            }
+            if (map.fields().size() > MAX_NAMES) {
+                throw new InvalidValueException(
+                        value.location(), "has " + map.fields().size() + " names");
+            }
+            List<Weight> weights = new ArrayList<>();
+            for (String name : new TreeSet<>(map.fields().keySet())) {
+                YamlValue.Field field = map.fields().get(name);
+                if (!name.matches(NAME)) {
+                    throw new InvalidValueException(field.keyLocation(), "has the name " + ValueType.quoted(name));
+                }
+                try {
+                    weights.add(new Weight(name, (double) FACTOR.read(field.value(), folder)));
+                } catch (InvalidValueException e) {
+                    throw new InvalidValueException(e.location(), "of " + name + " " + e.getMessage());
+                }
+            }
+            return weights;
+        }
+
+        @Override
+        public String describeAllowed() {
+            return "a map from at most " + MAX_NAMES + " names (1 to 40 ASCII letters, digits or _) to finite numbers";
+        }
+
+        @Override
+        public String write(Object value) {
+            return ((List<?>) value)
+                    .stream()
+                            .map(Weight.class::cast)
+                            .map(weight -> ValueType.quoted(weight.name()) + ": " + weight.factor())
+                            .collect(Collectors.joining(", ", "{", "}"));
+        }
+
+        @Override
+        public ObjectNode schema() {
+            ObjectNode schema = ValueType.schemaOfType("object").put("maxProperties", MAX_NAMES);
+            schema.putObject("propertyNames").put("pattern", "^" + NAME + "$");
+            return schema.set("additionalProperties", ValueType.schemaOfType("number"));
         }
     }
 }

@@ -11,10 +11,28 @@ import static org.steelworks.core.recipe.RecipeKeys.choice;
 import static org.steelworks.core.recipe.RecipeKeys.key;
 
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.steelworks.core.spec.EnvironmentSpec;
+import org.steelworks.core.spec.EnvironmentUrl;
+import org.steelworks.core.spec.FeedbackSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 
-/** Declares the keys of DPO and GRPO. */
+/** Declares the keys of DPO and GRPO. Reads and checks those of judges and environments. */
 final class ObjectiveKeys {
+    static final String ENVIRONMENT = "grpo.environment.";
+    static final String RECORD = "grpo.reward.record";
+    static final String COPIES = "grpo.reward.copies";
+    static final String WEIGHTS = "grpo.reward.weights";
+
+    private static final String URL = FixedRecipeKeys.ENVIRONMENT_URL;
+    private static final String TURNS = ENVIRONMENT + "turns";
+    private static final String OBSERVATION = ENVIRONMENT + "observation";
+    private static final String TOTAL = ENVIRONMENT + "reward";
+    private static final String NAME = "grpo.reward.name";
+    private static final String SEES = "grpo.reward.sees";
+    private static final String NO_BUILT_IN = "none";
+
     private ObjectiveKeys() {}
 
     static void declareDpo() {
@@ -93,11 +111,12 @@ final class ObjectiveKeys {
                 GRPO,
                 "Loss normalization: average over tokens, average over sequences, or divide by a constant, grpo.new_tokens.");
         key(
-                "grpo.reward.name",
-                new ScalarTypes.Choice(ObjectiveSpec.Grpo.REWARDS),
+                NAME,
+                new ScalarTypes.Choice(Stream.concat(ObjectiveSpec.Grpo.REWARDS.stream(), Stream.of(NO_BUILT_IN))
+                        .toList()),
                 builtIn("gsm8k"),
                 GRPO,
-                "Built-in reward function.");
+                "Built-in reward function. With an environment, it is none.");
         key(
                 "grpo.reward.command",
                 new PathTypes.Command(),
@@ -106,10 +125,146 @@ final class ObjectiveKeys {
                 "Custom reward function: a program and its arguments. It reads a line of JSON and prints a "
                         + "number.");
         key(
-                "grpo.reward.sees",
+                SEES,
                 new ScalarTypes.Choice(List.of("answer", "all")),
                 builtIn("answer"),
                 GRPO,
                 "Input of the reward function: the answer, or all (prompt and answer, as in Steel-LLM).");
+    }
+
+    /** Declares GRPO's keys for judges and environments. */
+    static void declareFeedback() {
+        key(
+                RECORD,
+                new ScalarTypes.BooleanType(),
+                builtIn(false),
+                GRPO,
+                "Whether the program's rewards are recorded, so that it need not be deterministic. Always on with an environment.");
+        key(
+                COPIES,
+                new ScalarTypes.IntegerType(1, 256),
+                builtIn(1L),
+                GRPO,
+                "Concurrent copies of the reward program in each worker.");
+        key(
+                WEIGHTS,
+                new ListTypes.Weights(),
+                builtIn(List.of()),
+                GRPO,
+                "Named rewards and their factors. The program prints a JSON object with these names, and the reward is their weighted sum.");
+        key(
+                URL,
+                new ScalarTypes.UrlOrNull(EnvironmentUrl::parse, "an http, https, ws or wss URL, or null"),
+                builtIn(null),
+                GRPO,
+                "The OpenEnv server against which episodes are played; null: one answer for each prompt.");
+        key(
+                TURNS,
+                COUNT,
+                builtIn((long) EnvironmentSpec.DEFAULT_TURNS),
+                GRPO,
+                "Maximum number of the model's turns in an episode.");
+        key(
+                OBSERVATION,
+                new ScalarTypes.TextOrNull(),
+                builtIn(null),
+                GRPO,
+                "The field of an observation that the model sees; null: the only text field, or else all fields as JSON.");
+        key(
+                TOTAL,
+                choice(EnvironmentSpec.Total.values(), EnvironmentSpec.Total::key),
+                builtIn(EnvironmentSpec.Total.SUM.key()),
+                GRPO,
+                "An episode's reward from the environment: the sum of its actions' rewards, or the last one.");
+    }
+
+    /** Sets the defaults that depend on whether a GRPO recipe has an environment. */
+    static void applyEnvironmentDefaults(RecipeValues values) {
+        if (values.get(URL) != null) {
+            values.overrideDefault(RECORD, true);
+            values.overrideDefault(NAME, NO_BUILT_IN);
+        }
+    }
+
+    /** Rejects the keys that would have no effect. A printed recipe spells out defaults, so those are accepted. */
+    static void checkFeedback(RecipeValues values) {
+        boolean hasProgram =
+                !values.list(FixedRecipeKeys.REWARD_COMMAND, String.class).isEmpty();
+        if (!hasProgram) {
+            String hint = "Add " + FixedRecipeKeys.REWARD_COMMAND + ", or remove this key";
+            changedKeys(values, COPIES, WEIGHTS)
+                    .forEach(key -> values.addContradiction(key, "the run has no reward program", hint));
+        }
+        if (values.get(URL) != null) {
+            checkEnvironment(values);
+            return;
+        }
+        Stream<String> unused = values.rawValue(URL) == null
+                ? Stream.of(TURNS, OBSERVATION, TOTAL).filter(key -> values.rawValue(key) != null)
+                : changedKeys(values, TURNS, OBSERVATION, TOTAL);
+        unused.forEach(key ->
+                values.addContradiction(key, "the run has no environment", "Add " + URL + ", or remove this key"));
+        if (!hasProgram && values.text(NAME).equals(NO_BUILT_IN)) {
+            values.addContradiction(
+                    NAME,
+                    "nothing would give rewards",
+                    "Choose a built-in reward, or add " + FixedRecipeKeys.REWARD_COMMAND + " or " + URL);
+        }
+    }
+
+    private static void checkEnvironment(RecipeValues values) {
+        if (!(boolean) values.get(RECORD)) {
+            values.addContradiction(RECORD, "a run with an environment always records its replies", "Remove this key");
+        }
+        if (!values.text(NAME).equals(NO_BUILT_IN)) {
+            values.addContradiction(
+                    NAME,
+                    "a built-in reward cannot score the episodes of an environment",
+                    "Remove this key or set it to none. To add a reward of your own, set "
+                            + FixedRecipeKeys.REWARD_COMMAND);
+        }
+        changedKeys(values, SEES)
+                .forEach(key -> values.addContradiction(
+                        key,
+                        "with an environment, a reward program gets the whole conversation in its field messages",
+                        "Remove this key"));
+        String observation = values.text(OBSERVATION);
+        if (observation != null && (observation.isBlank() || observation.equals("metadata"))) {
+            values.addContradiction(
+                    OBSERVATION,
+                    observation.isBlank()
+                            ? "the field's name is empty"
+                            : "the model never sees metadata, which may contain the solution",
+                    "Name another field of the observation, or remove this key");
+        }
+    }
+
+    /** Returns those of the keys that differ from their built-in default. */
+    private static Stream<String> changedKeys(RecipeValues values, String... paths) {
+        return RecipeKeys.all().stream()
+                .filter(key -> List.of(paths).contains(key.path()))
+                .filter(key -> !Objects.equals(
+                        values.get(key.path()), key.defaultValue().value()))
+                .map(RecipeKey::path);
+    }
+
+    /** Returns the name of the built-in reward, or an empty string if the recipe chooses none. */
+    static String builtInReward(RecipeValues values) {
+        return values.text(NAME).equals(NO_BUILT_IN) ? "" : values.text(NAME);
+    }
+
+    static FeedbackSpec feedback(RecipeValues values) {
+        String url = values.text(URL);
+        return new FeedbackSpec(
+                (boolean) values.get(RECORD),
+                values.getInt(COPIES),
+                values.list(WEIGHTS, FeedbackSpec.Weight.class),
+                url == null
+                        ? null
+                        : new EnvironmentSpec(
+                                url,
+                                values.getInt(TURNS),
+                                Objects.requireNonNullElse(values.text(OBSERVATION), ""),
+                                values.choice(TOTAL, EnvironmentSpec.Total.class)));
     }
 }

@@ -81,6 +81,9 @@ final class RecipeKeys {
             "fork.weights",
             "eval.device",
             "eval.precision",
+            ObjectiveKeys.RECORD,
+            ObjectiveKeys.COPIES,
+            ObjectiveKeys.WEIGHTS,
             "prepare.skip_operators",
             "prepare.decontaminate");
 
@@ -110,7 +113,7 @@ final class RecipeKeys {
         DistillKeys.declare();
         ObjectiveKeys.declareDpo();
         ObjectiveKeys.declareGrpo();
-        FeedbackKeys.declare();
+        ObjectiveKeys.declareFeedback();
         JobKeys.declarePrepareKeys();
         JobKeys.declareEvalKeys();
         JobKeys.declareVerifyKeys();
@@ -140,6 +143,7 @@ final class RecipeKeys {
         return !WRITTEN_ONLY_IF_SET.contains(path)
                 && !path.startsWith(TrackKeys.SECTION)
                 && !path.startsWith(FieldRole.SECTION)
+                && !path.startsWith(ObjectiveKeys.ENVIRONMENT)
                 && !path.startsWith(LoraKeys.SECTION)
                 && !path.startsWith(DistillKeys.SECTION);
     }

@@ -451,6 +451,7 @@ public final class RecipeReader {
                 values.markInherited(kind == RunKind.EVAL ? "eval.model" : TrainingSpecs.INIT);
             }
             values.readAll(kind, folder);
+            ObjectiveKeys.applyEnvironmentDefaults(values);
         }
         values.throwIfInvalid();
         return values;

@@ -48,6 +48,9 @@ public sealed interface RecipeResource {
     /** The server of an experiment tracker. */
     record Tracker(String key, String url) implements RecipeResource {}
 
+    /** The server against which episodes are played. */
+    record Environment(String key, String url) implements RecipeResource {}
+
     /**
      * A command line.
      *

@@ -151,7 +151,9 @@ public final class RecipeResources {
                                 .toList(),
                         ((List<?>) value).stream().map(String.class::cast).toList()));
             }
-        } else if (type instanceof TrackKeys.ServerUrl) {
+        } else if (key.path().equals(FixedRecipeKeys.ENVIRONMENT_URL)) {
+            resources.add(new RecipeResource.Environment(name, (String) value));
+        } else if (key.path().equals(TrackKeys.MLFLOW)) {
             resources.add(new RecipeResource.Tracker(name, (String) value));
         } else if (type instanceof PathTypes.StorageUrl) {
             resources.add(new RecipeResource.S3Location(name, (S3Url) value, true));

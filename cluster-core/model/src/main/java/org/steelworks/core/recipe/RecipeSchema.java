@@ -68,6 +68,8 @@ public final class RecipeSchema {
             schema.put("default", number);
         } else if (defaultValue instanceof Boolean value) {
             schema.put("default", value);
+        } else if (key.type() instanceof ListTypes.Weights) {
+            schema.putObject("default");
         } else if (defaultValue instanceof List<?> list) {
             list.forEach(schema.putArray("default")::addPOJO);
         } else if (defaultValue instanceof String text && !key.defaultValue().derived()) {

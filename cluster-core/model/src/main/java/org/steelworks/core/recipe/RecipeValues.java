@@ -112,6 +112,11 @@ final class RecipeValues {
         if (RecipeKeys.has(path)) {
             rawValues.put(path, value);
             keyLocations.put(path, keyLocation);
+        } else if (path.startsWith(ObjectiveKeys.WEIGHTS + ".")) {
+            addEntry(
+                    ObjectiveKeys.WEIGHTS,
+                    path.substring(ObjectiveKeys.WEIGHTS.length() + 1),
+                    new YamlValue.Field(keyLocation, value));
         } else if (path.equals("lora")
                 && value instanceof YamlValue.Mapping keys
                 && keys.fields().isEmpty()) {
@@ -126,6 +131,15 @@ final class RecipeValues {
         } else {
             addProblem(Code.UNKNOWN_KEY, keyLocation, path, "there is no such key", unknownHint(section, name));
         }
+    }
+
+    /** Sets one entry of a key whose value is a map, and keeps the others. */
+    private void addEntry(String path, String name, YamlValue.Field entry) {
+        Map<String, YamlValue.Field> entries =
+                new LinkedHashMap<>(rawValues.get(path) instanceof YamlValue.Mapping map ? map.fields() : Map.of());
+        entries.put(name, entry);
+        rawValues.put(path, new YamlValue.Mapping(entries, entry.keyLocation()));
+        keyLocations.put(path, entry.keyLocation());
     }
 
     private static String unknownHint(String section, String name) {

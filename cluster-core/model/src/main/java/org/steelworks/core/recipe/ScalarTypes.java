@@ -11,6 +11,7 @@ import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.steelworks.core.recipe.ValueType.InvalidValueException;
 import org.steelworks.core.recipe.YamlValue.Scalar;
 import org.steelworks.core.spec.ClusterSpec;
@@ -173,6 +174,31 @@ final class ScalarTypes {
         @Override
         public String describeAllowed() {
             return "a string or null";
+        }
+
+        @Override
+        public String write(Object value) {
+            return value == null ? "null" : quoted((String) value);
+        }
+
+        @Override
+        public ObjectNode schema() {
+            return text(true);
+        }
+    }
+
+    /** A URL, or null. The parser throws an {@link IllegalArgumentException} that completes "the value …". */
+    record UrlOrNull(UnaryOperator<String> parser, String describeAllowed) implements ValueType {
+        @Override
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
+            if (value instanceof Scalar scalar && scalar.text() == null) {
+                return null;
+            }
+            try {
+                return parser.apply(scalar(value));
+            } catch (IllegalArgumentException e) {
+                throw new InvalidValueException(value.location(), e.getMessage());
+            }
         }
 
         @Override

@@ -2,10 +2,8 @@ package org.steelworks.core.recipe;
 
 import static org.steelworks.core.recipe.RecipeKey.DefaultValue.builtIn;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.nio.file.Path;
 import java.util.Locale;
 
 /** The keys that connect a run to an experiment tracker. No spec has them, so they enter no digest. */
@@ -21,7 +19,7 @@ public final class TrackKeys {
     static void declare() {
         RecipeKeys.key(
                 MLFLOW,
-                new ServerUrl(),
+                new ScalarTypes.UrlOrNull(TrackKeys::serverUrl, "http(s)://HOST:PORT or null"),
                 builtIn(null),
                 RecipeKeys.TRAINING,
                 "The MLflow tracking server that receives the recipe, the metrics and the final state.");
@@ -57,35 +55,6 @@ public final class TrackKeys {
                     + url.getRawPath().replaceFirst("(?<!/)/++$", "");
         } catch (URISyntaxException e) {
             throw new IllegalArgumentException("is not an http or https URL");
-        }
-    }
-
-    record ServerUrl() implements ValueType {
-        @Override
-        public Object read(YamlValue value, Path folder) throws InvalidValueException {
-            if (value instanceof YamlValue.Scalar scalar && scalar.text() == null) {
-                return null;
-            }
-            try {
-                return serverUrl(ValueType.scalar(value));
-            } catch (IllegalArgumentException e) {
-                throw new InvalidValueException(value.location(), e.getMessage());
-            }
-        }
-
-        @Override
-        public String describeAllowed() {
-            return "http(s)://HOST:PORT or null";
-        }
-
-        @Override
-        public String write(Object value) {
-            return value == null ? "null" : ValueType.quoted((String) value);
-        }
-
-        @Override
-        public ObjectNode schema() {
-            return ValueType.text(true);
         }
     }
 }

@@ -62,7 +62,7 @@ final class TrainingSpecs {
                     "Set train.device: cuda, or remove the key");
         }
         if (kind.isFineTuning()) {
-            FineTuningKeys.check(values);
+            FineTuningKeys.check(kind, values);
         }
         checkRetentionAndFork(values);
         ClusterSpec cluster = JobSpecs.cluster(

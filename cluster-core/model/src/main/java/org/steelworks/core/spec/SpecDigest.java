@@ -347,8 +347,26 @@ public final class SpecDigest {
             if (!settings.listedEnds().isEmpty()) {
                 settings.listedEnds().forEach(grpo.putArray("listed_ends")::add);
             }
+            addFeedback(settings.feedback(), grpo);
         }
         return out;
+    }
+
+    /** Omits defaults, so that stored runs keep their digest, and the URL and the copies, which a resume may change. */
+    private static void addFeedback(FeedbackSpec feedback, ObjectNode out) {
+        if (feedback.recorded()) {
+            out.put("record", true);
+        }
+        for (FeedbackSpec.Weight weight : feedback.weights()) {
+            out.withObjectProperty("weights").put(weight.name(), exactDecimal(weight.factor()));
+        }
+        if (feedback.hasEnvironment()) {
+            EnvironmentSpec environment = feedback.environment();
+            out.putObject("environment")
+                    .put("turns", environment.turns())
+                    .put("observation", environment.observation())
+                    .put("reward", environment.reward().key());
+        }
     }
 
     /** Returns a word of a command without the folder, if it is an absolute path. */

@@ -8,10 +8,12 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.recipe.TrackKeys;
 import org.steelworks.core.s3.S3Url;
+import org.steelworks.core.spec.EnvironmentUrl;
 
 /**
  * The settings of {@code steel.access}, and the node's private paths. All paths are absolute and normalized.
@@ -30,6 +32,7 @@ public record AccessSettings(
         List<List<String>> rewardCommands,
         List<String> hubModels,
         List<String> trackers,
+        List<String> environments,
         int maxPriority,
         Path nodeDir,
         Path jobsDir,
@@ -41,6 +44,7 @@ public record AccessSettings(
     static final String REWARD_COMMANDS = "steel.access.reward-commands";
     static final String HUB_MODELS = "steel.access.hub-models";
     static final String TRACKERS = "steel.access.trackers";
+    static final String ENVIRONMENTS = "steel.access.environments";
     static final String MAX_PRIORITY = "steel.access.max-priority";
 
     private static final Pattern SECRET_FILE = Pattern.compile(".*(-file|-store)");
@@ -63,7 +67,8 @@ public record AccessSettings(
                 prefixes(config, S3_WRITE_PREFIXES),
                 commands(config),
                 hubModels(config),
-                trackers(config),
+                urls(config, TRACKERS, TrackKeys::serverUrl),
+                urls(config, ENVIRONMENTS, EnvironmentUrl::parse),
                 config.getInt(MAX_PRIORITY),
                 joined ? node.getParent() : node,
                 absolute(jobsDir.toString()),
@@ -89,14 +94,12 @@ public record AccessSettings(
         }
     }
 
-    private static List<String> trackers(Config config) {
+    private static List<String> urls(Config config, String key, UnaryOperator<String> parser) {
         try {
-            return config.getStringList(TRACKERS).stream()
-                    .map(TrackKeys::serverUrl)
-                    .toList();
+            return config.getStringList(key).stream().map(parser).toList();
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "an entry of " + TRACKERS + " " + e.getMessage() + ": write \"https://HOST:PORT\"", e);
+                    "an entry of " + key + " " + e.getMessage() + ": write \"https://HOST:PORT\"", e);
         }
     }
 

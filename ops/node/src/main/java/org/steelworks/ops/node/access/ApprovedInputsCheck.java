@@ -38,6 +38,8 @@ record ApprovedInputsCheck(JobInputs listed, ReadAccess links) implements InputC
                     urls.stream().filter(S3Url::isUrl).map(S3Url::parse).anyMatch(url -> url.contains(stored.url())));
         } else if (input instanceof Input.Tracker tracker) {
             require(input, tracker.url(), listed.writes().contains(tracker.url()));
+        } else if (input instanceof Input.Environment environment) {
+            require(input, environment.url(), listed.writes().contains(environment.url()));
         } else if (input instanceof Input.Output output) {
             require(input, output.path(), isInside(listed.writes(), output.path()));
         } else if (input instanceof Input.RunOutput output) {

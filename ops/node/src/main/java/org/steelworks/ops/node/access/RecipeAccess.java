@@ -79,6 +79,8 @@ final class RecipeAccess implements InputCheck {
             access.requireS3Access(stored);
         } else if (input instanceof Input.Tracker tracker) {
             access.requireTracker(tracker);
+        } else if (input instanceof Input.Environment environment) {
+            access.requireEnvironment(environment);
         } else if (input instanceof Input.Output output) {
             access.writes().requireInside(output.key(), output.path(), dir);
         } else if (input instanceof Input.RunOutput output) {

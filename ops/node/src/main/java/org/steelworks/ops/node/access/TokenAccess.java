@@ -12,6 +12,7 @@ import org.steelworks.core.hub.HubName;
 import org.steelworks.core.recipe.RecipeResource;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.s3.S3Url;
+import org.steelworks.core.spec.EnvironmentUrl;
 import org.steelworks.ops.node.access.AccessRefused.Kind;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.remote.hub.Hub;
@@ -130,6 +131,15 @@ public final class TokenAccess {
                     Kind.FORBIDDEN,
                     tracker.key() + ": the token '" + tokenName + "' may not log to " + tracker.url(),
                     "Remove the key, or ask an administrator to add the URL to " + AccessSettings.TRACKERS);
+        }
+    }
+
+    void requireEnvironment(Input.Environment environment) {
+        if (settings.environments().stream().noneMatch(url -> EnvironmentUrl.isSame(url, environment.url()))) {
+            throw new AccessRefused(
+                    Kind.FORBIDDEN,
+                    environment.key() + ": the token '" + tokenName + "' may not connect to " + environment.url(),
+                    "Ask an administrator to add the URL to " + AccessSettings.ENVIRONMENTS);
         }
     }
 

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.steelworks.core.ledger.Fork;
+import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.ForkKeyRule;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.Setting;
@@ -48,6 +49,7 @@ final class ForkChanges {
         requireSameOptimizer(
                 parentSettings.training().train(), recipe.training().train());
         requireTeachable(parent, recipe.training());
+        requireSameFeedback(parentSettings, recipe);
         Map<String, String> parentValues = Setting.yamlValuesByKey(parentSettings.settings());
         List<Fork.Change> changes = new ArrayList<>();
         Setting.yamlValuesByKey(recipe.settings()).forEach((key, text) -> {
@@ -144,6 +146,20 @@ final class ForkChanges {
             throw new IllegalArgumentException("distill.on_policy must stay 1, because the run has only the prompts of "
                     + TuningRun.barePrompts(parent.dir()) + " examples. Start a new run with model.init: RUN@STEP");
         }
+    }
+
+    private static void requireSameFeedback(Recipe parent, Recipe fork) {
+        if (hasEnvironment(parent) != hasEnvironment(fork)) {
+            throw new IllegalArgumentException(
+                    "a fork can change " + FixedRecipeKeys.ENVIRONMENT_URL + ", but cannot "
+                            + (hasEnvironment(fork) ? "add" : "remove")
+                            + " it, because the run's samples and rewards depend on it. Start a new run with model.init: RUN@STEP");
+        }
+    }
+
+    private static boolean hasEnvironment(Recipe recipe) {
+        return recipe.spec().kind().hasRewards()
+                && recipe.training().objective().grpo().feedback().hasEnvironment();
     }
 
     private static void requireSeparateMirror(String parent, String fork) {

@@ -22,6 +22,9 @@ public sealed interface Input {
     /** The server of an experiment tracker. */
     record Tracker(String key, String url) implements Input {}
 
+    /** The server against which the job plays episodes. A replay contacts none. */
+    record Environment(String key, String url) implements Input {}
+
     /** The command of a reward or of a document filter. */
     record Program(RecipeResource.Program command) implements Input {
         @Override

@@ -119,6 +119,7 @@ public final class InputResolver {
         List<String> outputs = new ArrayList<>(
                 inputsOfType(Input.RunOutput.class, output -> output.run().toString()));
         outputs.addAll(inputsOfType(Input.Tracker.class, Input.Tracker::url));
+        outputs.addAll(inputsOfType(Input.Environment.class, Input.Environment::url));
         return new JobInputs(
                 withS3Urls(
                         inputsOfType(
@@ -178,6 +179,8 @@ public final class InputResolver {
             add(new Input.S3Location(stored.key(), stored.url(), stored.writes()));
         } else if (use instanceof RecipeResource.Tracker tracker) {
             add(new Input.Tracker(tracker.key(), tracker.url()));
+        } else if (use instanceof RecipeResource.Environment environment) {
+            add(new Input.Environment(environment.key(), environment.url()));
         } else {
             add(new Input.Program((RecipeResource.Program) use));
         }
