@@ -14,6 +14,8 @@ import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
+import org.steelworks.core.reward.ReplyEntry;
+import org.steelworks.core.reward.ReplyKey;
 import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.PendingRollback;
 import org.steelworks.core.run.machine.RunNotice;
@@ -94,6 +96,15 @@ public interface RunStorage {
 
     /** A replayed step differs from its ledger entry, so the run must not continue. */
     record ReplayMismatch(String reason) implements Outcome {}
+
+    /** The result of reading or appending recorded replies. */
+    sealed interface Replies {}
+
+    /** A micro-batch's entries, oldest first. */
+    record ReplyEntries(List<ReplyEntry> entries) implements Replies {}
+
+    /** The record cannot be used, so the run must fail. The message names the file and a remedy. */
+    record UnusableReplies(String message) implements Replies {}
 
     /** Callbacks from storage to the coordinator. */
     interface Host {
@@ -203,6 +214,20 @@ public interface RunStorage {
 
     /** Records answers that the model generated. They may arrive in any order and more than once. */
     void recordAnswers(AnsweredPrompt prompt);
+
+    /**
+     * Reads a micro-batch's recorded replies. A worker may train on any entry of the result, so it completes only once
+     * they are all as durable as a ledger line: synced, and on the standbys. That includes entries whose append is still
+     * in progress, and those that an earlier coordinator wrote. An empty result waits for nothing.
+     */
+    CompletionStage<Replies> readReplies(ReplyKey key);
+
+    /**
+     * Appends an entry unless the key has an equal one, and then does the same as {@link #readReplies}. It waits for no
+     * group commit. It fails if another coordinator owns the folder, before or after the write. While the disk refuses
+     * the write, it reports {@link Host#onStorageBlocked} and tries again.
+     */
+    CompletionStage<Replies> appendReply(ReplyKey key, ReplyEntry entry);
 
     /** Makes everything durable and closes the files. Must be the last call, and is idempotent. */
     CompletionStage<Done> close();

@@ -20,6 +20,8 @@ import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
+import org.steelworks.core.reward.ReplyEntry;
+import org.steelworks.core.reward.ReplyKey;
 import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.PendingRollback;
 import org.steelworks.core.run.machine.RunNotice;
@@ -34,6 +36,7 @@ final class InMemoryRunStorage implements RunStorage {
     static final class Disk {
         final TreeMap<Long, Decision> ledger = new TreeMap<>();
         final Set<Long> checkpoints = new HashSet<>();
+        final Map<ReplyKey, List<ReplyEntry>> replies = new HashMap<>();
         final List<RunNotice> events = new ArrayList<>();
         final List<GenerationPlan> generations = new ArrayList<>();
         final List<Runnable> deferredWrites = new ArrayList<>();
@@ -256,6 +259,25 @@ final class InMemoryRunStorage implements RunStorage {
 
     @Override
     public void recordAnswers(AnsweredPrompt prompt) {}
+
+    @Override
+    public CompletionStage<Replies> readReplies(ReplyKey key) {
+        synchronized (disk) {
+            return CompletableFuture.completedFuture(
+                    new ReplyEntries(List.copyOf(disk.replies.getOrDefault(key, List.of()))));
+        }
+    }
+
+    @Override
+    public CompletionStage<Replies> appendReply(ReplyKey key, ReplyEntry entry) {
+        synchronized (disk) {
+            List<ReplyEntry> entries = disk.replies.computeIfAbsent(key, absent -> new ArrayList<>());
+            if (entries.stream().noneMatch(stored -> stored.digest().equals(entry.digest()))) {
+                entries.add(entry);
+            }
+            return readReplies(key);
+        }
+    }
 
     @Override
     public CompletionStage<Done> close() {

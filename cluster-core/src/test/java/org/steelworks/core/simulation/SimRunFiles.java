@@ -24,6 +24,8 @@ import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
+import org.steelworks.core.reward.ReplyEntry;
+import org.steelworks.core.reward.ReplyKey;
 import org.steelworks.core.run.RunProgress;
 import org.steelworks.core.run.RunStorage;
 import org.steelworks.core.run.machine.AuditRecord;
@@ -309,6 +311,16 @@ public final class SimRunFiles implements RunStorage {
 
     @Override
     public void recordAnswers(AnsweredPrompt prompt) {}
+
+    @Override
+    public CompletionStage<Replies> readReplies(ReplyKey key) {
+        throw new AssertionError("no simulated run records replies");
+    }
+
+    @Override
+    public CompletionStage<Replies> appendReply(ReplyKey key, ReplyEntry entry) {
+        return readReplies(key);
+    }
 
     // ---- data changes and chapters
 

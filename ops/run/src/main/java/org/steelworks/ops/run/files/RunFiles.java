@@ -53,6 +53,8 @@ import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.reward.AnsweredPrompt;
+import org.steelworks.core.reward.ReplyEntry;
+import org.steelworks.core.reward.ReplyKey;
 import org.steelworks.core.run.RunStorage;
 import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.PendingRollback;
@@ -735,6 +737,16 @@ public final class RunFiles implements RunStorage {
                 warnAboutRewards(prompt);
             });
         }
+    }
+
+    @Override
+    public CompletionStage<Replies> readReplies(ReplyKey key) {
+        return submit(() -> new UnusableReplies("this build cannot store replies"));
+    }
+
+    @Override
+    public CompletionStage<Replies> appendReply(ReplyKey key, ReplyEntry entry) {
+        return readReplies(key);
     }
 
     private void warnAboutRewards(AnsweredPrompt prompt) {
