@@ -17,6 +17,11 @@ public interface AnswerKeyRule {
     /** Explains why the reward cannot use the reference answer, or returns an empty string if it can. */
     String validationError(JsonNode row);
 
+    /** Whether episodes are played against an environment. A row then needs neither a prompt nor an answer. */
+    default boolean hasEnvironment() {
+        return false;
+    }
+
     /** The paths of the fields that the reward reads. */
     default List<String> inputFields(JsonNode row) {
         return row.properties().stream().map(Map.Entry::getKey).toList();

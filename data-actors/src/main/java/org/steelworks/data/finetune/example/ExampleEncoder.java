@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
@@ -16,6 +17,7 @@ import org.steelworks.core.spec.ExamplesSpec.OverlengthPolicy;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.finetune.example.ChatEncoder.Encoded;
 import org.steelworks.data.finetune.row.ChatMarkers;
+import org.steelworks.data.finetune.row.EpisodeRow;
 import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.ExampleReader;
 import org.steelworks.data.finetune.row.FieldUse;
@@ -29,6 +31,7 @@ import org.steelworks.text.chat.ParsedConversation;
 import org.steelworks.text.chat.sample.UnlearnableAnswer;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
+import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.Tokenizer;
 import org.steelworks.text.tokens.TokenizerDifference;
 
@@ -53,6 +56,9 @@ final class ExampleEncoder {
     private final boolean takesBarePrompts;
     private final ChatMarkers markers;
 
+    /** Empty without an environment. */
+    private final Optional<EpisodeRow.Template> episodeTemplate;
+
     /** A valid example with its location and field usage, which every outcome includes. */
     private record Row(RawLine line, Example example, List<FieldUse> uses, String chatMarker) {
         RowOutcome skipped(RowOutcome.SkipReason cause, int length) {
@@ -65,7 +71,8 @@ final class ExampleEncoder {
                     example.format(),
                     samples,
                     fields,
-                    questionHash(example.conversation()),
+                    QuestionHash.of(example, line.number()),
+                    example.variesWithSeed(),
                     length,
                     notes,
                     uses,
@@ -74,7 +81,12 @@ final class ExampleEncoder {
     }
 
     /** @param lossScope which parts of a conversation contribute to the loss */
-    ExampleEncoder(RowsRequest request, Tokenizer tokenizer, ChatEncoder chatEncoder, LossScope lossScope) {
+    ExampleEncoder(
+            RowsRequest request,
+            Tokenizer tokenizer,
+            ChatEncoder chatEncoder,
+            ChatTemplateText template,
+            LossScope lossScope) {
         RunKind kind = request.objective().kind();
         this.reader = new RowReader(request.examples(), kind, request.referenceAnswerRule());
         this.tokenizer = tokenizer;
@@ -86,7 +98,10 @@ final class ExampleEncoder {
         this.overlengthPolicy = request.examples().tooLong();
         this.takesBarePrompts = request.examples().takesBarePrompts();
         this.needsAnswer =
-                kind.hasRewards() && request.objective().grpo().command().isEmpty();
+                kind.hasRewards() && request.objective().grpo().command().isEmpty() && !answers.hasEnvironment();
+        this.episodeTemplate = answers.hasEnvironment()
+                ? Optional.of(EpisodeRow.Template.of(request.examples(), template))
+                : Optional.empty();
         this.markers = request.examples().specialInText().equals("token")
                 ? ChatMarkers.COMMON
                 : new ChatMarkers(tokenizer.specialTokens().byText().keySet());
@@ -174,6 +189,10 @@ final class ExampleEncoder {
         }
         if (takesBarePrompts) {
             return barePrompt(row, example.conversation());
+        }
+        if (example.conversation().messages().stream().noneMatch(ExampleReader::isQuestion)) {
+            // Only an environment's first observation completes this prompt.
+            return prompt(row.apply((use, text) -> true), (Example.Prompt) example, new int[0]);
         }
         Encoded encoded = chatEncoder.encodePrompt(example.conversation());
         return prompt(
@@ -406,22 +425,21 @@ final class ExampleEncoder {
                     RecordParser.excerpt(row.line()));
         }
 
-        String json = answers.toStoredForm(needsAnswer ? fields : prompt.programInput())
+        ObjectNode stored = answers.toStoredForm(needsAnswer ? fields : prompt.programInput());
+        boolean isEpisode = episodeTemplate.isPresent();
+        String json = (isEpisode
+                        ? new EpisodeRow(prompt.conversation().messages(), episodeTemplate).addTo(stored)
+                        : stored)
                 .toString();
         if (tokens.length > maxTokens) {
             return row.skipped(RowOutcome.SkipReason.LONG_PROMPT, tokens.length);
         }
         return fields.toString().getBytes(StandardCharsets.UTF_8).length > MAX_ROW_BYTES
                 ? row.skipped(RowOutcome.SkipReason.LONG_ROW, tokens.length)
-                : row.used(List.of(List.of(tokens)), json, tokens.length, List.of());
-    }
-
-    /** Hashes the first user turn, so that conversations with the same first turn fall in the same split. */
-    static long questionHash(ParsedConversation dialog) {
-        return dialog.messages().stream()
-                .filter(ExampleReader::isQuestion)
-                .findFirst()
-                .map(message -> QuestionHash.of(message.text()))
-                .orElseThrow();
+                : row.used(
+                        List.of(List.of(tokens)),
+                        json,
+                        tokens.length,
+                        isEpisode ? List.of(RowOutcome.Note.EPISODE) : List.of());
     }
 }

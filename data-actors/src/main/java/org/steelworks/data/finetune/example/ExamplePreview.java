@@ -63,7 +63,7 @@ public final class ExamplePreview {
         stream.forEach(files, tally, (file, outcome) -> {
             if (outcome instanceof RowOutcome.Used example) {
                 boolean isTrain = !QuestionHash.isHeldOut(example.questionHash(), validationFraction);
-                overlap.add(example.questionHash(), isTrain);
+                example.addTo(overlap, isTrain);
                 for (List<int[]> rows : example.samples()) {
                     viewer.example(new Sample(isTrain, file.path(), example.line(), rows, example.rewardInputs()));
                 }

@@ -153,13 +153,7 @@ public final class ExampleRows {
                 ExamplesSpec.Source source = spec.train().get(i);
                 RowSink train = concatenateSources && i > 0 ? parts.get(0).sink() : sink(source, Role.TRAIN, i);
                 HeldOut heldOut = spec.validationShare() > 0 ? heldOut(source, i) : null;
-                read(
-                        stream,
-                        trainFiles.get(i),
-                        rejects,
-                        train,
-                        heldOut,
-                        example -> overlap.add(example.questionHash(), true));
+                read(stream, trainFiles.get(i), rejects, train, heldOut, example -> example.addTo(overlap, true));
             }
             for (int i = 0; i < validationFiles.size(); i++) {
                 read(
@@ -168,7 +162,7 @@ public final class ExampleRows {
                         rejects,
                         null,
                         heldOut(validationFiles.get(i).source(), i),
-                        example -> overlap.add(example.questionHash(), false));
+                        example -> example.addTo(overlap, false));
             }
             overlap.warning().ifPresent(tally::warn);
             Role validation = chooseValidation();

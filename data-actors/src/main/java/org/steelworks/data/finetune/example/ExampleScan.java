@@ -107,8 +107,7 @@ public final class ExampleScan {
                 spec,
                 RunKind.SFT,
                 ExampleFiles.train(spec),
-                example -> QuestionHash.isHeldOut(
-                                ExampleEncoder.questionHash(example.conversation()), spec.validationShare())
+                example -> QuestionHash.isHeldOut(QuestionHash.of(example), spec.validationShare())
                         || visitor.test(example));
     }
 

@@ -34,6 +34,7 @@ import org.steelworks.data.finetune.row.ExampleReader;
 import org.steelworks.data.finetune.row.FieldMap;
 import org.steelworks.data.finetune.row.FieldUse;
 import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.data.finetune.row.ResetField;
 import org.steelworks.data.finetune.row.Use;
 import org.steelworks.data.read.input.RowFile;
 import org.steelworks.data.read.record.JsonRow;
@@ -270,7 +271,10 @@ public record ExampleSplit(List<Part> parts, int train, int heldOut) {
         private void add(Example example, RawLine line, List<FieldUse> uses) throws IOException {
             Question question = Question.of(example);
             onAnswer.accept(question.answer());
-            String prompt = question.prompt().stream().map(ChatMessage::text).collect(Collectors.joining("\0"));
+            // A row that varies with the seed is a task of its own. Its place in the spool tells it from equal ones.
+            String prompt = question.prompt().stream().map(ChatMessage::text).collect(Collectors.joining("\0"))
+                    + ResetField.identity(example)
+                    + (example.variesWithSeed() ? "\0" + spool.position() : "");
             String rejected = example instanceof Example.Pair pair
                     ? pair.rejected().withInlineReasoning().text()
                     : "";
@@ -310,7 +314,7 @@ public record ExampleSplit(List<Part> parts, int train, int heldOut) {
             rows.put(
                     contentHash,
                     new HoldOutRule.Row(
-                            ExampleEncoder.questionHash(example.conversation()),
+                            QuestionHash.of(example),
                             QuestionHash.of(prompt),
                             contentHash,
                             spool.position(),

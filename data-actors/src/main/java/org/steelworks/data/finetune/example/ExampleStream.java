@@ -13,6 +13,7 @@ import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ExamplesSpec.LossScope;
 import org.steelworks.data.read.input.RowFile;
 import org.steelworks.data.read.record.RawLine;
+import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Processes the rows of files in parallel, and delivers the outcomes in input order. Memory use is bounded. */
@@ -40,9 +41,12 @@ final class ExampleStream {
     /** Creates a stream that tokenizes the rows. */
     static ExampleStream encoding(RowsRequest request, Tokenizer tokenizer, int threads) throws IOException {
         ChatEncoder chat = ChatEncoders.of(request, tokenizer);
+        ChatTemplateText template = request.template();
         ExampleStream stream = new ExampleStream(
-                request.examples(), learn -> new ExampleEncoder(request, tokenizer, chat, learn)::outcome, threads);
-        stream.reasoningAdvice = Optional.of(ThinkingRule.omissionAdvice(request.template()));
+                request.examples(),
+                learn -> new ExampleEncoder(request, tokenizer, chat, template, learn)::outcome,
+                threads);
+        stream.reasoningAdvice = Optional.of(ThinkingRule.omissionAdvice(template));
         return stream;
     }
 

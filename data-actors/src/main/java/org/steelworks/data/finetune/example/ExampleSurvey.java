@@ -49,7 +49,7 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
             ValidationOverlap overlap = new ValidationOverlap(sources.size() > trainSources);
             for (int i = 0; i < sources.size(); i++) {
                 boolean isTrain = i < trainSources;
-                Consumer<RowOutcome.Used> onExample = example -> overlap.add(example.questionHash(), isTrain);
+                Consumer<RowOutcome.Used> onExample = example -> example.addTo(overlap, isTrain);
                 complete &= read(
                         stream,
                         sources.get(i),

@@ -6,6 +6,7 @@ import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.ExampleFormat;
 import org.steelworks.data.finetune.row.FieldUse;
 import org.steelworks.data.finetune.row.RowValue;
+import org.steelworks.data.finetune.row.ValidationOverlap;
 import org.steelworks.text.chat.InvalidConversation;
 
 /** The result of processing one input row. */
@@ -25,6 +26,7 @@ sealed interface RowOutcome {
      *     chosen and a rejected sequence.
      * @param rewardInputs a prompt's reward inputs as JSON, or null for other examples
      * @param questionHash the hash of the first user message, which determines the train/validation split
+     * @param variesWithSeed see {@link Example#variesWithSeed}
      * @param length the number of tokens before truncation
      * @param notes the modifications made to the example
      * @param chatMarker the first chat marker in the example's messages, or empty
@@ -35,11 +37,19 @@ sealed interface RowOutcome {
             List<List<int[]>> samples,
             String rewardInputs,
             long questionHash,
+            boolean variesWithSeed,
             int length,
             List<Note> notes,
             List<FieldUse> fieldUses,
             String chatMarker)
             implements RowOutcome {
+        /** A row that varies with the seed repeats no other. */
+        void addTo(ValidationOverlap overlap, boolean isTrain) {
+            if (!variesWithSeed) {
+                overlap.add(questionHash, isTrain);
+            }
+        }
+
         boolean isBarePrompt() {
             return notes.contains(Note.BARE_PROMPT);
         }
@@ -51,7 +61,8 @@ sealed interface RowOutcome {
                     example.format(),
                     List.of(),
                     null,
-                    ExampleEncoder.questionHash(example.conversation()),
+                    QuestionHash.of(example, line),
+                    example.variesWithSeed(),
                     0,
                     List.of(),
                     row.uses((use, text) -> true),
@@ -116,6 +127,7 @@ sealed interface RowOutcome {
         SPLIT("split into several samples, because later prompts do not repeat earlier turns exactly"),
         OMITTED("has text that the chat template omits; see data.template and data.thinking"),
         UNFLAGGED("has an answer that is flagged to have no loss"),
+        EPISODE("as the start of episodes. The environment adds its first observation and its tools to these tokens"),
         BARE_PROMPT("only as a prompt, whose answer the student samples"),
         UNASKED("begins with an answer, which is only read"),
         UNANSWERED("ends with a question, which is left out");

@@ -32,7 +32,11 @@ record RowReader(ExamplesSpec spec, ExampleReader reader, AnswerKeyRule referenc
     RowReader(ExamplesSpec spec, RunKind kind, AnswerKeyRule referenceAnswerRule) {
         this(
                 spec,
-                new ExampleReader(kind, ExampleFormat.form(spec.format()), new FieldMap(spec.fields())),
+                new ExampleReader(
+                        kind,
+                        ExampleFormat.form(spec.format()),
+                        new FieldMap(spec.fields()),
+                        referenceAnswerRule.hasEnvironment()),
                 referenceAnswerRule);
     }
 

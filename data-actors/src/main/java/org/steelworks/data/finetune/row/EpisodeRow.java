@@ -27,7 +27,7 @@ public record EpisodeRow(List<ChatMessage> messages, Optional<Template> template
     /** The field of a stored row that holds this record. A reward program does not get it. */
     public static final String FIELD = "steelworks_episode";
 
-    /** The field with the arguments of the environment's reset. If a stored row has it, it is an object. */
+    /** The field with the arguments of the environment's reset. In a stored row, it is an object. */
     public static final String RESET = "reset";
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -82,6 +82,11 @@ public record EpisodeRow(List<ChatMessage> messages, Optional<Template> template
         return new EpisodeRow(
                 MessageJson.read(stored.path("messages")),
                 Optional.ofNullable(stored.get("template")).map(json -> JSON.convertValue(json, Template.class)));
+    }
+
+    /** Whether a stored row belongs to a run with an environment. */
+    public static boolean isIn(JsonNode row) {
+        return row.has(FIELD);
     }
 
     /** Returns a copy of a row that also holds this record. */

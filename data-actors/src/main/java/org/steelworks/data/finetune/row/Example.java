@@ -2,6 +2,7 @@ package org.steelworks.data.finetune.row;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ParsedConversation;
@@ -16,6 +17,16 @@ public sealed interface Example {
     ParsedConversation conversation();
 
     ExampleFormat format();
+
+    /** The arguments of the environment's reset, which may be none. Empty if the run has no environment. */
+    default Optional<ObjectNode> reset() {
+        return Optional.empty();
+    }
+
+    /** Whether equal rows are different tasks, because each sample gives the environment another seed. */
+    default boolean variesWithSeed() {
+        return reset().filter(arguments -> !arguments.has("seed")).isPresent();
+    }
 
     /** The answers that have a loss. */
     default List<ChatMessage> learntAnswers() {
@@ -76,6 +87,17 @@ public sealed interface Example {
             ExampleFormat format,
             ObjectNode fields,
             ObjectNode programInput,
-            boolean undesirable)
-            implements Example {}
+            boolean undesirable,
+            Optional<ObjectNode> reset)
+            implements Example {
+        /** A prompt of a run without an environment. */
+        public Prompt(
+                ParsedConversation conversation,
+                ExampleFormat format,
+                ObjectNode fields,
+                ObjectNode programInput,
+                boolean undesirable) {
+            this(conversation, format, fields, programInput, undesirable, Optional.empty());
+        }
+    }
 }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -21,8 +22,9 @@ import org.steelworks.text.chat.Turns;
  *
  * @param kind the kind of run, which determines whether conversations, pairs or prompts are needed
  * @param form the conversation form to use if a row has several, or null to detect it
+ * @param hasEnvironment whether a prompt is optional, and the tools are an environment's
  */
-public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap fields) {
+public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap fields, boolean hasEnvironment) {
     private static final List<String> CHOSEN_FIELDS = List.of(
             "chosen", "chosen_response", "chosen_messages", "chosen_answer", "response_chosen", "preferred_output");
     private static final List<String> REJECTED_FIELDS = List.of(
@@ -36,6 +38,11 @@ public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap
     private static final String ANSWER = "answer";
     private static final List<String> REFERENCE_ANSWER_FIELDS =
             List.of("ground_truth", "final_answer", "expected_answer");
+
+    /** A reader for a run without an environment. */
+    public ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap fields) {
+        this(kind, form, fields, false);
+    }
 
     /** Whether a row is a list of messages without an object around it. */
     public static boolean isBareList(JsonNode row) {
@@ -60,7 +67,11 @@ public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap
 
     /** @throws InvalidConversation if the row is not a valid example for this kind of run */
     public Example read(RowValue value) {
-        RowFields row = new RowFields(value, fields.values(value));
+        Map<FieldRole, RowValue> mapped = fields.values(value);
+        if (hasEnvironment) {
+            mapped.put(FieldRole.TOOLS, null);
+        }
+        RowFields row = new RowFields(value, mapped);
         if (!row.isMapped(FieldRole.PROMPT)) {
             MessageReader.rejectReferencedMedia(value);
         }
@@ -86,7 +97,7 @@ public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap
         if (!hasQuestion && !kind.readsPromptsOnly() && (form == null || form == ParsedConversation.Form.FIELDS)) {
             throw missingColumn(row);
         }
-        if (!hasQuestion) {
+        if (!hasQuestion && !hasEnvironment) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.NO_CONVERSATION,
                     "the record",
@@ -337,11 +348,16 @@ public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap
         return !prompt.isEmpty() && messages(answerTurns).contains(last(prompt).message());
     }
 
-    private static Example prompt(RowFields row, ConversationBuilder dialogue) {
+    private Example prompt(RowFields row, ConversationBuilder dialogue) {
         List<Turn> turns = dialogue.turns();
+        if (hasEnvironment && !dialogue.isMessageList()) {
+            // A table has an empty cell where a row has no prompt.
+            turns.removeIf(turn -> turn.hasRole(Turn.USER) && turn.isEmpty());
+        }
         // A final assistant message serves as the reference answer.
         Turn referenceTurn = endsWithAnswer(turns) ? turns.remove(turns.size() - 1) : null;
-        if (turns.stream().noneMatch(turn -> turn.hasRole(Turn.USER) || turn.hasRole(Turn.TOOL))) {
+        boolean hasQuestion = turns.stream().anyMatch(turn -> turn.hasRole(Turn.USER) || turn.hasRole(Turn.TOOL));
+        if (!hasQuestion && !hasEnvironment) {
             throw new InvalidConversation(
                     InvalidConversation.Cause.NO_QUESTION,
                     "the record",
@@ -351,7 +367,13 @@ public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap
         ParsedConversation conversation = toConversation(dialogue, turns, Use.PROMPT);
         ObjectNode fields =
                 row.row().node() instanceof ObjectNode all ? all.deepCopy() : JsonNodeFactory.instance.objectNode();
-        fields.put("prompt", lastText(turns));
+        if (hasQuestion) {
+            fields.put(ProgramInput.PROMPT, lastText(turns));
+        } else {
+            fields.remove(ProgramInput.PROMPT);
+        }
+        Optional<ObjectNode> reset = hasEnvironment ? Optional.of(ResetField.read(row.row())) : Optional.empty();
+        reset.ifPresent(arguments -> fields.set(EpisodeRow.RESET, arguments));
         if (fields.path(ANSWER).isNumber() && row.row().at(ANSWER).isNull()) {
             fields.putNull(ANSWER);
         }
@@ -378,7 +400,7 @@ public record ExampleReader(RunKind kind, ParsedConversation.Form form, FieldMap
         boolean undesirable = (fallsBackToSftAnswer || row.isMapped(FieldRole.LABEL)) && isUndesirable(row, dialogue);
         JsonNode answer = exactAnswer(row, referenceAnswer).orElse(fields.get(ANSWER));
         ObjectNode input = ProgramInput.of(row.row().node(), fields, answer);
-        return new Example.Prompt(conversation, ExampleFormat.PROMPT, fields, input, undesirable);
+        return new Example.Prompt(conversation, ExampleFormat.PROMPT, fields, input, undesirable, reset);
     }
 
     /** Returns a number or an empty list as the row has it. For the built-in rewards, these become text or count as missing. */

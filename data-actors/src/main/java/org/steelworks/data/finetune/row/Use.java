@@ -21,6 +21,7 @@ public enum Use {
     LOSS("loss flag"),
     LABEL("label"),
     KEY("reference answer"),
+    RESET("arguments of the environment's reset"),
     REWARD("input of the reward only");
 
     private final String description;

@@ -12,6 +12,7 @@ public final class InvalidConversation extends RuntimeException {
         NO_QUESTION("no question"),
         NOT_TEXT("not a text"),
         EMPTY("empty message"),
+        INVALID_RESET("reset is not an object"),
         TWO_ANSWERS("two answers in a row"),
         OTHER_PROMPT("chosen and rejected have different prompts"),
         SEVERAL_MESSAGES("chosen and rejected differ in more than their last message");

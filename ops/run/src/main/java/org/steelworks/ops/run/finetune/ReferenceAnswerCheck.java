@@ -25,6 +25,34 @@ public record ReferenceAnswerCheck(String name, RewardRule rule) implements Answ
         }
     };
 
+    /** The rows of episodes. Their answer is only shown, or given to a program. */
+    private record ForEpisodes(boolean hasProgram) implements AnswerKeyRule {
+        @Override
+        public String validationError(JsonNode row) {
+            return "";
+        }
+
+        @Override
+        public boolean hasEnvironment() {
+            return true;
+        }
+
+        @Override
+        public List<String> inputFields(JsonNode row) {
+            return hasProgram ? FOR_PROGRAMS.inputFields(row) : List.of();
+        }
+
+        @Override
+        public ObjectNode toStoredForm(ObjectNode row) {
+            return FOR_PROGRAMS.toStoredForm(row);
+        }
+    }
+
+    /** Returns the rule for the rows of a run or command with an environment. */
+    public static AnswerKeyRule forEpisodes(boolean hasProgram) {
+        return new ForEpisodes(hasProgram);
+    }
+
     /** Returns the check for a built-in reward's name, or for a reward program if there is no such reward. */
     public static AnswerKeyRule named(String reward) {
         return ObjectiveSpec.Grpo.REWARDS.contains(reward)
@@ -38,6 +66,9 @@ public record ReferenceAnswerCheck(String name, RewardRule rule) implements Answ
     }
 
     static AnswerKeyRule of(ObjectiveSpec.Grpo grpo) {
+        if (grpo.feedback().hasEnvironment()) {
+            return forEpisodes(!grpo.command().isEmpty());
+        }
         return grpo.command().isEmpty() ? named(grpo.reward()) : FOR_PROGRAMS;
     }
 

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.steelworks.data.finetune.row.EpisodeRow;
 import org.steelworks.data.finetune.row.ProgramInput;
 import org.steelworks.eval.task.answer.ChoiceItem;
 import org.steelworks.eval.task.answer.FinalAnswer;
@@ -136,7 +137,7 @@ record RewardRow(ObjectNode fields) {
         line.put(ProgramInput.PROMPT, prompt).put(ProgramInput.COMPLETION, completion);
         if (hasCurrentScoring()) {
             line.set(ProgramInput.ANSWER, fields.get(ProgramInput.ANSWER));
-            line.put(ProgramInput.CUT_OFF, isCutOff).remove(SCORING);
+            line.put(ProgramInput.CUT_OFF, isCutOff).remove(List.of(SCORING, EpisodeRow.FIELD));
         } else {
             line.set(ProgramInput.ANSWER, answer());
         }

@@ -13,6 +13,7 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.data.finetune.example.AnswerKeyRule;
 import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.finetune.example.ExampleScan;
+import org.steelworks.data.finetune.row.EpisodeRow;
 import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.eval.inference.ChatPrompt;
@@ -37,6 +38,8 @@ public record SamplePrompts(List<Row> rows, List<String> report) {
     }
 
     /**
+     * If the reward has an environment, each row's {@code rewardInputs} is the row of an episode, in the model's own template.
+     *
      * @param columns the columns that the user named
      * @throws IOException if the reward cannot read an answer, or too many rows are invalid; the message gives the row
      */
@@ -48,8 +51,13 @@ public record SamplePrompts(List<Row> rows, List<String> report) {
         for (ExampleScan.LocatedPrompt row : scan.prompts()) {
             Example.Prompt prompt = row.prompt();
             if (!prompt.undesirable()) {
+                boolean usesBuiltIn = reward.command().isEmpty() && !rule.hasEnvironment();
+                ObjectNode stored = rule.toStoredForm(usesBuiltIn ? prompt.fields() : prompt.programInput());
                 rows.add(row(
-                        row, rule.toStoredForm(reward.command().isEmpty() ? prompt.fields() : prompt.programInput())));
+                        row,
+                        rule.hasEnvironment()
+                                ? new EpisodeRow(prompt.conversation().messages(), Optional.empty()).addTo(stored)
+                                : stored));
             }
         }
         List<String> report = new ArrayList<>(scan.report());
@@ -58,7 +66,7 @@ public record SamplePrompts(List<Row> rows, List<String> report) {
         }
         if (rows.isEmpty()) {
             report.add("warning: --prompts has no prompts, so nothing is generated");
-        } else if (!columns.containsKey(FieldRole.PROMPT)) {
+        } else if (!columns.containsKey(FieldRole.PROMPT) && !rule.hasEnvironment()) {
             otherReading(file, columns).ifPresent(report::add);
         }
         return new SamplePrompts(rows, report);
