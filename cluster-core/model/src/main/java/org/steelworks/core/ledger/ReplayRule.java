@@ -53,14 +53,15 @@ public final class ReplayRule {
 
     /**
      * Compares the digests of the generated completions (high half) and their rewards (low half). Equal completions
-     * with different rewards can only mean a nondeterministic reward function.
+     * with different rewards mean a nondeterministic reward function whose rewards are not in the record.
      */
     private static void compareAnswers(List<String> differences, Digest128 recorded, Digest128 replayed) {
         boolean sameCompletions = recorded.high() == replayed.high();
         if (sameCompletions && recorded.low() != replayed.low()) {
             differences.add("the model generated the same answers but they got different rewards, so grpo.reward is"
                     + " not a pure function of prompt and answer: the program is random, or depends on a clock,"
-                    + " a file or the order of questions");
+                    + " a file or the order of questions. Such a program needs grpo.reward.record: true from the"
+                    + " start of a run. If this run has a record, restore its folder replies/ from a backup");
         } else {
             compare(differences, "digest of answers", recorded, replayed);
         }

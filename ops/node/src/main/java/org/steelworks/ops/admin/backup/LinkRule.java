@@ -8,6 +8,7 @@ import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.witness.FactFolder;
+import org.steelworks.ops.run.files.ReplyFiles;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.identity.UploadId;
@@ -43,6 +44,7 @@ record LinkRule(Path state, Path jobs, Set<Path> assigned, Set<Path> chosen) {
             RunInputCopies.TOKENIZER,
             RunInputCopies.TEACHERS,
             TuningRun.FOLDER,
+            ReplyFiles.FOLDER,
             RunFolder.RECIPE,
             StepLedgerFile.FILE);
 

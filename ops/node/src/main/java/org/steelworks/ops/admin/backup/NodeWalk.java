@@ -25,16 +25,18 @@ import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.Manifest;
+import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.home.HomePaths;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.witness.FactFolder;
+import org.steelworks.ops.run.files.ReplyFiles;
 import org.steelworks.ops.run.recipe.FolderRecipe;
 
 /**
  * Visits a node's files once, while the node changes them. It takes no lock. The order makes the result one that a power
- * cut could have left: the journal's facts come before the folders of jobs, and a run's checkpoints before its ledger.
- * It follows the links that {@link LinkRule} allows, and names everything that it skips.
+ * cut could have left: the journal's facts come before the folders of jobs, a run's checkpoints before its ledger, and
+ * the ledger before its replies. It follows the links that {@link LinkRule} allows, and names everything that it skips.
  */
 final class NodeWalk {
     private static final List<String> UNFINISHED = List.of(".tmp", ".next", ".part", ".copy");
@@ -133,6 +135,9 @@ final class NodeWalk {
                         miss(child, "cannot be read by this user. Check its owner and permissions");
                     }
                     seen.add(entry);
+                    // The run may have recorded its first replies since the folder was listed.
+                    complete &=
+                            !entry.endsWith(StepLedgerFile.FILE) || !Files.exists(folder.resolve(ReplyFiles.FOLDER));
                 }
             }
         } finally {
@@ -149,12 +154,16 @@ final class NodeWalk {
                 || ((isUnfinished || isOfTheDisk) && !rule.isUploaded(name) && !Files.isSymbolicLink(entry));
     }
 
-    /** Puts facts first, and files last. Later checkpoints come first, because the run deletes earlier ones first. */
+    /**
+     * Puts facts first, files after folders, and replies last. Later checkpoints come first, because the run deletes earlier
+     * ones first.
+     */
     private static List<Path> ordered(List<Path> entries) {
         Set<Path> folders = new HashSet<>(entries);
         folders.removeIf(entry -> !Files.isDirectory(entry));
         return entries.stream()
                 .sorted(Comparator.comparing((Path entry) -> !entry.endsWith(FactFolder.NAME))
+                        .thenComparing(entry -> entry.endsWith(ReplyFiles.FOLDER))
                         .thenComparing(entry -> !folders.contains(entry))
                         .thenComparing(Comparator.reverseOrder()))
                 .toList();

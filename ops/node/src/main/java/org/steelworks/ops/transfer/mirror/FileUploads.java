@@ -19,6 +19,7 @@ import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.s3.S3Url;
+import org.steelworks.ops.run.files.ReplyFiles;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.Block;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
@@ -50,6 +51,16 @@ final class FileUploads {
         for (Map.Entry<String, Long> log : logs.entrySet()) {
             try (FileChannel file = open(dir.resolve(log.getKey()))) {
                 files.add(uploadChangedBlocks(log.getKey(), file, log.getValue()));
+            }
+        }
+        // The ledger's length is already fixed, so these files have the replies of all its steps.
+        if (Files.isSymbolicLink(dir.resolve(ReplyFiles.FOLDER))) {
+            requireRegularFile(dir.resolve(ReplyFiles.FOLDER));
+        }
+        for (Path replies : ReplyFiles.list(dir)) {
+            String name = dir.relativize(replies).toString();
+            try (FileChannel file = open(replies)) {
+                files.add(new MirroredReplies(store, dir).upload(name, file, stored.get(name), revision));
             }
         }
         for (String name : MirrorNames.MUTABLE_FILES) {

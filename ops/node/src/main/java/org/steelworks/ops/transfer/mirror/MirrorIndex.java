@@ -61,7 +61,7 @@ record MirrorIndex(
     /** An S3 object that stores one byte range of a file. */
     record Block(long revision, long bytes, String sha256) {}
 
-    /** A mirrored file. Files in subfolders consist of a single block. */
+    /** A mirrored file. Files in subfolders, except replies, consist of a single block. */
     record StoredFile(String name, long modifiedMs, List<Block> blocks) {
         StoredFile {
             blocks = List.copyOf(blocks);

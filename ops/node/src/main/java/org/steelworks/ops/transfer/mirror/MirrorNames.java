@@ -8,6 +8,7 @@ import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.ops.platform.version.BuildsFile;
 import org.steelworks.ops.run.files.AuditFile;
+import org.steelworks.ops.run.files.ReplyFiles;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.folder.RunDataFile;
@@ -60,7 +61,9 @@ final class MirrorNames {
 
     /** Returns all mirrored top-level names, with the ledger last. */
     static List<String> topLevel() {
-        return Stream.of(FOLDERS, MUTABLE_FILES, LOGS).flatMap(List::stream).toList();
+        return Stream.of(FOLDERS, List.of(ReplyFiles.FOLDER), MUTABLE_FILES, LOGS)
+                .flatMap(List::stream)
+                .toList();
     }
 
     static boolean isInSubfolder(String name) {
@@ -70,6 +73,9 @@ final class MirrorNames {
     static boolean isAllowed(String name) {
         if (!isInSubfolder(name)) {
             return LOGS.contains(name) || MUTABLE_FILES.contains(name);
+        }
+        if (ReplyFiles.isFile(name)) {
+            return true;
         }
         List<String> parts = List.of(name.split("/", -1));
         return FOLDERS.contains(parts.get(0))

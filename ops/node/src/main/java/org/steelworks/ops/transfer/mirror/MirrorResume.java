@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
@@ -36,6 +37,7 @@ import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.remote.s3.S3Settings;
 import org.steelworks.ops.remote.s3.S3Storage;
 import org.steelworks.ops.run.files.CheckpointBackup;
+import org.steelworks.ops.run.files.ReplyFiles;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
 import org.steelworks.ops.run.folder.FolderLock;
 import org.steelworks.ops.run.folder.RunDataFile;
@@ -43,8 +45,8 @@ import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
 
 /**
- * Gives a started run what its disk has lost and its mirror still has: checkpoints, and the later records if the folder
- * was put back from an old backup. It never writes to the mirror. Blocking.
+ * Gives a started run what its disk has lost and its mirror still has: checkpoints, files of replies, and the later
+ * records if the folder was put back from an old backup. It never writes to the mirror. Blocking.
  */
 public final class MirrorResume implements CheckpointBackup {
     private static final Logger LOG = LoggerFactory.getLogger(MirrorResume.class);
@@ -90,6 +92,7 @@ public final class MirrorResume implements CheckpointBackup {
         return index.isPresent()
                 && index.get().newestStep() > 0
                 && (catalog().newestStep() == 0
+                        || !lostReplies(index.get()).isEmpty()
                         || index.get().newestStep() > LogFiles.stepAt(ledger(), ledgerBytes())
                         || (index.get().ledgerBytes() > ledgerBytes()
                                 && index.get().chapters().size() >= chapter().number()));
@@ -115,6 +118,7 @@ public final class MirrorResume implements CheckpointBackup {
             if (steps == 0 || index.newestStep() <= steps) {
                 try {
                     catchUp(store, index, listener);
+                    restoreReplies(store, index, listener).ifPresent(notes::add);
                 } catch (FormatException e) {
                     notes.add(ReasonCode.MIRROR_NOT_CONSULTED.of(mirror.url(), e.getMessage()));
                 }
@@ -234,8 +238,9 @@ public final class MirrorResume implements CheckpointBackup {
         }
         Path staged = mirror.dir().resolve(STAGING);
         Disk.delete(staged);
-        List<StoredFile> records = MirrorNames.RECORDS.stream()
-                .flatMap(name -> index.file(name).stream())
+        List<StoredFile> records = Stream.concat(
+                        MirroredReplies.differingIn(mirror.dir(), index).stream(),
+                        MirrorNames.RECORDS.stream().flatMap(name -> index.file(name).stream()))
                 .toList();
         MirrorDownload download = new MirrorDownload(store, listener::progress);
         for (StoredFile file : records) {
@@ -250,8 +255,38 @@ public final class MirrorResume implements CheckpointBackup {
                 catalog().quarantine(step);
             }
         }
-        for (StoredFile file : records) {
-            Disk.publish(staged.resolve(file.name()), mirror.dir().resolve(file.name()));
+        install(records, staged);
+    }
+
+    private List<StoredFile> lostReplies(MirrorIndex index) throws IOException {
+        return index.writer().owner().equals(MirrorOwnerMarker.of(mirror.dir()).owner())
+                ? MirroredReplies.missingIn(mirror.dir(), index)
+                : List.of();
+    }
+
+    /** Restores the files of replies that the folder lacks, and says so. */
+    private Optional<Reason> restoreReplies(MirrorStore store, MirrorIndex index, MirrorRestore.Listener listener)
+            throws IOException {
+        List<StoredFile> lost = lostReplies(index);
+        if (lost.isEmpty()) {
+            return Optional.empty();
+        }
+        Path staged = mirror.dir().resolve(STAGING);
+        Disk.delete(staged);
+        MirrorDownload download = new MirrorDownload(store, listener::progress);
+        for (StoredFile file : lost) {
+            download.file(file, staged);
+        }
+        install(lost, staged);
+        return Optional.of(Reason.plain(
+                "restored the missing files of " + mirror.dir().resolve(ReplyFiles.FOLDER) + " from " + mirror.url()));
+    }
+
+    private void install(List<StoredFile> files, Path staged) throws IOException {
+        for (StoredFile file : files) {
+            Path target = mirror.dir().resolve(file.name());
+            Disk.createFolders(target.getParent());
+            Disk.publish(staged.resolve(file.name()), target);
         }
         Disk.delete(staged);
     }

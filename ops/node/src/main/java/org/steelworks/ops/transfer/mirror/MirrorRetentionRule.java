@@ -54,7 +54,7 @@ final class MirrorRetentionRule {
     }
 
     /**
-     * Returns the local files, plus the mirrored files under {@link MirrorNames#FOLDERS} that do not exist locally.
+     * Returns the local files, plus the mirrored files in subfolders that do not exist locally.
      *
      * @param missingFiles the names of mirrored files whose S3 objects are missing
      */

@@ -14,6 +14,7 @@ import org.steelworks.core.s3.S3Url;
 import org.steelworks.ops.remote.s3.S3Failure;
 import org.steelworks.ops.remote.s3.S3Object;
 import org.steelworks.ops.remote.s3.S3Storage;
+import org.steelworks.ops.run.files.ReplyFiles;
 
 /**
  * Reads and replaces a mirror's index, and garbage-collects objects that the index no longer references. Blocks on the
@@ -21,7 +22,7 @@ import org.steelworks.ops.remote.s3.S3Storage;
  */
 record MirrorStore(S3Storage storage, S3Url url) {
     static final String INDEX = "mirror.json";
-    /** The size limit of the index. The index of a million-step run is about 50 KB. */
+    /** The size limit of the index. The index of a million-step run is about 50 KB, and 1 TB of replies adds 14 MB. */
     private static final int MAX_INDEX_BYTES = 16 << 20;
 
     /** @param etag null if the index is not stored yet */
@@ -68,6 +69,10 @@ record MirrorStore(S3Storage storage, S3Url url) {
         }
         try {
             byte[] json = JSON.writeValueAsBytes(next);
+            if (json.length > MAX_INDEX_BYTES) {
+                throw new IOException("the run's files no longer fit into " + key
+                        + ", so the mirror keeps its last state. Copy the run's folder with another tool");
+            }
             if (expected.etag() == null) {
                 storage.putIfAbsent(key, json);
             } else {
@@ -87,9 +92,11 @@ record MirrorStore(S3Storage storage, S3Url url) {
         }
     }
 
-    /** Reads one block of a top-level file. Returns empty if it is missing or damaged. */
+    /** Reads one block of a top-level file or of replies. Returns empty if it is missing or damaged. */
     Optional<byte[]> block(MirrorIndex.StoredFile file, int block) throws IOException {
-        return storage.get(url.resolve(file.key(block)), FileUploads.BLOCK_BYTES)
+        return storage.get(
+                        url.resolve(file.key(block)),
+                        ReplyFiles.isFile(file.name()) ? MirroredReplies.BLOCK_BYTES : FileUploads.BLOCK_BYTES)
                 .map(S3Storage.Content::bytes)
                 .filter(bytes -> FileUploads.sha256(bytes)
                         .equals(file.blocks().get(block).sha256()));

@@ -25,6 +25,8 @@ import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.catalog.NewerCopy;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.core.io.Disk;
+import org.steelworks.core.reward.ReplyStore;
+import org.steelworks.ops.run.files.ReplyFiles;
 import org.steelworks.ops.run.folder.FolderLock;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.FileFacts;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Piece;
@@ -54,7 +56,7 @@ record FolderCopy(Path dir, Source source) {
     private static final int TAIL_REPAIR_BYTES = JobsFolder.MAX_READ_BYTES / 2;
     private static final Pattern CHECKPOINT = Pattern.compile("step-\\d+");
 
-    /** Copies the run's top-level files, such as the ledger, metrics, events, recipe and data record. */
+    /** Copies the run's replies, and then its top-level files, such as the ledger, metrics, events and recipe. */
     void copyTopLevelFiles(String run) throws IOException {
         // read the local ledger first, so that the concurrent copier's writes are not mistaken for newer steps
         FileFacts local = localLog(run);
@@ -66,7 +68,9 @@ record FolderCopy(Path dir, Source source) {
             throw new IOException("the copy of " + run + " here has later steps and is left unchanged");
         }
         try (FolderLock lock = lock(run)) {
-            for (FileFacts file : files) {
+            for (FileFacts file : files.stream()
+                    .sorted(Comparator.comparing(each -> !ReplyFiles.isFile(each.name())))
+                    .toList()) {
                 copyFile(run, file);
             }
         }
@@ -201,38 +205,74 @@ record FolderCopy(Path dir, Source source) {
             return;
         }
         String name = run + "/" + file.name();
-        boolean complete = localBytes > 0 && localBytes < file.bytes() && appendMissing(name, target, file.bytes());
+        boolean isReplies = ReplyFiles.isFile(file.name());
+        if (isReplies && localBytes > file.bytes() && startsWithSource(name, target, file.bytes())) {
+            return; // The source may have lost entries.
+        }
+        // Ledger lines beyond the listed size may belong to replies that were not listed.
+        long limit = isReplies || file.name().equals(StepLedgerFile.FILE) ? file.bytes() : Long.MAX_VALUE;
+        boolean complete =
+                localBytes > 0 && localBytes < file.bytes() && appendMissing(name, target, file.bytes(), limit);
         if (!complete && LOGS.matcher(file.name()).matches() && localBytes > TAIL_REPAIR_BYTES) {
-            complete = repairTail(name, target) && appendMissing(name, target, file.bytes());
+            complete = repairTail(name, target, limit) && appendMissing(name, target, file.bytes(), limit);
         }
         if (!complete) {
             Files.createDirectories(target.getParent());
             Path temporary = target.resolveSibling(target.getFileName() + TEMP_SUFFIX);
             Files.deleteIfExists(temporary);
-            if (!appendMissing(name, temporary, file.bytes())) {
+            if (!appendMissing(name, temporary, file.bytes(), limit)) {
                 throw new IOException(name + " was rewritten while it was copied");
             }
-            Disk.rename(temporary, target);
+            if (!isReplies || localBytes == 0 || mayReplaceReplies(name, temporary, target)) {
+                Disk.rename(temporary, target);
+            }
         }
         Files.setLastModifiedTime(target, FileTime.fromMillis(file.modifiedMs()));
+    }
+
+    private boolean startsWithSource(String name, Path target, long bytes) throws IOException {
+        try (FileChannel channel = FileChannel.open(target)) {
+            Piece rest = source.read(name, bytes, JobsFolder.precedingDigest(channel, bytes));
+            return !rest.other();
+        }
+    }
+
+    /** Damaged replies never replace a copy. If the copy lacks later entries, the ledger must not advance either. */
+    private static boolean mayReplaceReplies(String name, Path fetched, Path target) throws IOException {
+        try {
+            ReplyFiles.requireIntact(fetched);
+            return true;
+        } catch (ReplyStore.DamagedRecord e) {
+            boolean lacksEntries = Files.size(fetched) > Files.size(target);
+            Files.delete(fetched);
+            if (lacksEntries) {
+                throw new IOException(
+                        name
+                                + " is damaged on the node that runs the jobs, so the copy here is left unchanged. Repair it there from "
+                                + target,
+                        e);
+            }
+            return false;
+        }
     }
 
     /**
      * Replaces a log's tail with the source's. After a failover, the last lines may come from the previous coordinator.
      * Truncates only from the first differing byte. Returns false if the files differ before the tail.
      */
-    private boolean repairTail(String name, Path target) throws IOException {
+    private boolean repairTail(String name, Path target, long limit) throws IOException {
         try (FileChannel channel = FileChannel.open(target, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             long from = channel.size() - TAIL_REPAIR_BYTES;
             Piece response = source.read(name, from, JobsFolder.precedingDigest(channel, from));
             ByteBuffer local = ByteBuffer.allocate(TAIL_REPAIR_BYTES);
-            if (response.other() || !Disk.read(channel, local, from)) {
+            if (response.other() || from > limit || !Disk.read(channel, local, from)) {
                 return false;
             }
-            int firstMismatch = Arrays.mismatch(local.array(), response.bytes());
+            byte[] tail = upTo(response, from, limit);
+            int firstMismatch = Arrays.mismatch(local.array(), tail);
             if (firstMismatch >= 0) {
                 channel.truncate(from + firstMismatch).position(from + firstMismatch);
-                Disk.write(channel, ByteBuffer.wrap(response.bytes()).position(firstMismatch));
+                Disk.write(channel, ByteBuffer.wrap(tail).position(firstMismatch));
             }
             return true;
         }
@@ -241,8 +281,10 @@ record FolderCopy(Path dir, Source source) {
     /**
      * Appends from the source until the file has at least {@code bytes} bytes. Returns false if its content differs
      * from the source's.
+     *
+     * @param limit the size beyond which nothing is appended, although the source has grown
      */
-    private boolean appendMissing(String name, Path target, long bytes) throws IOException {
+    private boolean appendMissing(String name, Path target, long bytes, long limit) throws IOException {
         try (FileChannel channel = FileChannel.open(
                 target, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             while (channel.size() < bytes) {
@@ -251,13 +293,19 @@ record FolderCopy(Path dir, Source source) {
                 if (response.other() || response.bytes().length == 0) {
                     return false;
                 }
-                ByteBuffer chunk = ByteBuffer.wrap(response.bytes());
+                ByteBuffer chunk = ByteBuffer.wrap(upTo(response, from, limit));
                 while (chunk.hasRemaining()) {
                     channel.write(chunk, from + chunk.position());
                 }
             }
             return true;
         }
+    }
+
+    private static byte[] upTo(Piece piece, long from, long limit) {
+        return piece.bytes().length <= limit - from
+                ? piece.bytes()
+                : Arrays.copyOf(piece.bytes(), (int) (limit - from));
     }
 
     // ---- checkpoints
@@ -272,7 +320,7 @@ record FolderCopy(Path dir, Source source) {
         for (FileFacts file : files) {
             Path part = temporary.resolve(relativePath(name, file));
             Files.createDirectories(part.getParent());
-            if (!appendMissing(run + "/" + file.name(), part, file.bytes())) {
+            if (!appendMissing(run + "/" + file.name(), part, file.bytes(), Long.MAX_VALUE)) {
                 Disk.delete(temporary);
                 throw new IOException(run + "/" + file.name() + " was rewritten while it was copied");
             }

@@ -20,6 +20,7 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.witness.FactFolder;
+import org.steelworks.ops.run.files.ReplyFiles;
 import org.steelworks.ops.run.folder.FolderLock;
 import org.steelworks.ops.run.identity.UploadId;
 import org.steelworks.ops.transfer.range.FileRanges;
@@ -121,7 +122,11 @@ final class JobsFolder implements Source {
         Files.walkFileTree(folder, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult preVisitDirectory(Path path, BasicFileAttributes attributes) {
-                boolean skipped = !path.equals(folder) && (!subfolders || isUnfinished(path) || isRun(path));
+                boolean skipped = !path.equals(folder)
+                        && (!subfolders
+                                || isUnfinished(path)
+                                || isRun(path)
+                                || path.equals(folder.resolve(ReplyFiles.FOLDER)));
                 return skipped ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
             }
 
@@ -145,7 +150,31 @@ final class JobsFolder implements Source {
                 return FileVisitResult.CONTINUE;
             }
         });
+        if (!subfolders) {
+            addReplies(folder, files);
+        }
         return files.tailMap(after, false).values().stream().limit(PAGE_SIZE).toList();
+    }
+
+    /** Replies count as top-level files. They are measured after the ledger, so they cover all of its steps. */
+    private static void addReplies(Path folder, Map<String, FileFacts> files) throws IOException {
+        if (Files.isSymbolicLink(folder.resolve(ReplyFiles.FOLDER))) {
+            throw new IOException(folder.resolve(ReplyFiles.FOLDER)
+                    + " is a symbolic link, which is never copied: replace it with a folder");
+        }
+        for (Path file : ReplyFiles.list(folder)) {
+            BasicFileAttributes attributes =
+                    Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+            if (attributes.isRegularFile()) {
+                String name = folder.relativize(file).toString();
+                files.put(
+                        name,
+                        new FileFacts(
+                                name,
+                                attributes.size(),
+                                attributes.lastModifiedTime().toMillis()));
+            }
+        }
     }
 
     private static boolean isUnfinished(Path path) {

@@ -227,6 +227,11 @@ final class RecordFiles implements Closeable {
         return mismatch;
     }
 
+    /** The step of the {@link #mismatch}, which stays first in the queue. */
+    long mismatchedStep() {
+        return pending.getFirst().step().step();
+    }
+
     /** The write error that keeps steps and events queued, or an empty reason if writes succeed. */
     Reason writeError() {
         return writeError;

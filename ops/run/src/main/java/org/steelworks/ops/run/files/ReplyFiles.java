@@ -2,6 +2,7 @@ package org.steelworks.ops.run.files;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -105,6 +106,23 @@ public final class ReplyFiles implements ReplyStore {
                 .sorted(Comparator.comparing(
                         Name::of, Comparator.comparingLong(Name::firstStep).thenComparingLong(Name::continuation)))
                 .toList();
+    }
+
+    /** Throws a {@link DamagedRecord} unless every complete line of a file matches its checksum. */
+    public static void requireIntact(Path file) throws IOException {
+        new ReplyFile(file).scan();
+    }
+
+    /**
+     * Copies a run's record into another run's folder, durably. The files are not linked, because both runs may append to
+     * them.
+     */
+    public static void copy(Path run, Path target) throws IOException {
+        for (Path file : list(run)) {
+            Path copy = Disk.createFolders(target.resolve(FOLDER)).resolve(file.getFileName());
+            Disk.sync(Files.copy(file, copy, LinkOption.NOFOLLOW_LINKS));
+            Disk.syncParent(copy);
+        }
     }
 
     @Override

@@ -74,8 +74,8 @@ import org.steelworks.ops.run.start.RunTokenizer;
 
 /**
  * Manages the files in a run folder: {@code ledger.jsonl}, {@code metrics.jsonl}, {@code events.jsonl},
- * {@code recipe.resolved.yaml}, {@code data.json} and the checkpoints. A dedicated I/O thread does all blocking work in
- * order, and syncs the ledger and metrics in group commits. Each coordinator has its own instance.
+ * {@code recipe.resolved.yaml}, {@code data.json}, the replies and the checkpoints. A dedicated I/O thread does all
+ * blocking work in order, and syncs the ledger and metrics in group commits. Each coordinator has its own instance.
  *
  * <p>A step's duration in the metrics is measured by the member that reported it. See {@link StableStep}.
  */
@@ -123,6 +123,7 @@ public final class RunFiles implements RunStorage {
     private boolean runFailed;
     private boolean hasWarnedAboutRewards;
     private RecordFiles files;
+    private ReplyRequests replies;
     /** Events received before the files were open. */
     private final List<RunNotice> earlyEvents = new ArrayList<>();
 
@@ -212,6 +213,7 @@ public final class RunFiles implements RunStorage {
                 lock.close();
                 throw e;
             }
+            replies = new ReplyRequests(folder.dir(), files, gate, nanoTime);
             earlyEvents.forEach(files::add);
             earlyEvents.clear();
             CheckpointMetadata newest = newestValid();
@@ -541,6 +543,8 @@ public final class RunFiles implements RunStorage {
 
     private void flushWhenDue() throws IOException {
         gate.poll();
+        replies.writeQueued();
+        reportWriteError();
         if (files.mismatch() != null || files.due(schedule).due()) {
             flushNow();
         }
@@ -557,7 +561,8 @@ public final class RunFiles implements RunStorage {
             Outcome outcome = files.outcome(waiter.step());
             if (outcome != null) {
                 iterator.remove();
-                gate.whenReplicated(false, () -> waiter.done().complete(outcome));
+                Outcome explained = replies.explain(outcome);
+                gate.whenReplicated(false, () -> waiter.done().complete(explained));
                 last = outcome;
             }
         }
@@ -589,7 +594,10 @@ public final class RunFiles implements RunStorage {
     }
 
     private void reportWriteError() {
-        Reason error = files.writeError().isEmpty() ? spaceError : files.writeError();
+        Reason error = Stream.of(files.writeError(), replies.writeError(), spaceError)
+                .filter(reason -> !reason.isEmpty())
+                .findFirst()
+                .orElse(Reason.NONE);
         if (host != null && !error.equals(reportedWriteError)) {
             reportedWriteError = error;
             host.onStorageBlocked(reportedWriteError);
@@ -741,12 +749,17 @@ public final class RunFiles implements RunStorage {
 
     @Override
     public CompletionStage<Replies> readReplies(ReplyKey key) {
-        return submit(() -> new UnusableReplies("this build cannot store replies"));
+        return submit(() -> replies.read(key)).thenCompose(read -> read);
     }
 
     @Override
     public CompletionStage<Replies> appendReply(ReplyKey key, ReplyEntry entry) {
-        return readReplies(key);
+        return submit(() -> {
+                    CompletionStage<Replies> appended = replies.append(key, entry);
+                    reportWriteError();
+                    return appended;
+                })
+                .thenCompose(appended -> appended);
     }
 
     private void warnAboutRewards(AnsweredPrompt prompt) {
@@ -835,6 +848,9 @@ public final class RunFiles implements RunStorage {
     }
 
     private void fail(Throwable cause) {
+        if (replies != null) {
+            replies.fail(cause);
+        }
         waiters.forEach(waiter -> waiter.done().completeExceptionally(cause));
         durabilityWaiters.forEach(gate -> gate.done().completeExceptionally(cause));
         waiters.clear();

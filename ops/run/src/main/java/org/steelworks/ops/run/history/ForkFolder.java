@@ -31,6 +31,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.platform.version.BuildsFile;
 import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.files.AuditFile;
+import org.steelworks.ops.run.files.ReplyFiles;
 import org.steelworks.ops.run.finetune.InitialWeights;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.folder.FileCopies;
@@ -80,6 +81,7 @@ final class ForkFolder {
     void create(boolean local, Replay.Listener listener) throws IOException {
         Fork ledgerEntry = ForkChanges.of(parent, recipe);
         StepReplay replay = StepReplay.after(parent, fork.step());
+        replay.requireReplies();
         // null before the parent's first checkpoint; the replay then shows whether the workers reproduce the parent bit
         // for bit
         Fingerprint workerFingerprint = local && needsWorkerReplay(replay)
@@ -143,6 +145,7 @@ final class ForkFolder {
                         RunLicence.FOLDER,
                         RunInputCopies.TEACHERS,
                         TuningRun.FOLDER,
+                        ReplyFiles.FOLDER,
                         AdaptedModel.INITIAL_MODEL_FOLDER)
                 .map(dir::resolve);
         Stream<Path> state = Stream.of(
@@ -231,6 +234,8 @@ final class ForkFolder {
             }
         }
         copyInputs();
+        // The entries of later steps let an unchanged fork repeat its parent. In a changed one, they cease to fit.
+        ReplyFiles.copy(parent.dir(), dir);
         String text = recipe.resolvedYaml();
         new AtomicPublish(new DirectoryStore(dir)).file("", RunFolder.RECIPE, text.getBytes(StandardCharsets.UTF_8));
         metrics.copyTo(dir);

@@ -331,7 +331,8 @@ public final class LedgerReplay {
     }
 
     /**
-     * Returns the first mismatch in the range, or null. A mismatch in the steps before the range only produces a note.
+     * Returns the first mismatch in the range, or null. A mismatch in the steps before the range only produces a note,
+     * unless the replay cannot continue after it.
      */
     private ReplayRule.Differs firstDifference(Replay replay, long from, long to)
             throws IOException, InterruptedException {
@@ -339,7 +340,8 @@ public final class LedgerReplay {
         boolean noted = false;
         while (replay.step() < to) {
             ReplayRule.Decision comparison = replay.next();
-            if (comparison instanceof ReplayRule.Differs differs && replay.step() >= from) {
+            if (comparison instanceof ReplayRule.Differs differs
+                    && (differs.step() >= from || replay.step() < differs.step())) {
                 return differs;
             }
             if (comparison instanceof ReplayRule.Differs && !noted) {

@@ -18,6 +18,7 @@ import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.ledger.ReplayRule;
 import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.state.RunMemory;
@@ -53,6 +54,7 @@ public final class Replay implements AutoCloseable {
     private final RunData data;
     private final Fingerprint fingerprint;
     private final long baseStep;
+    private final ReplayedReplies replies;
     private List<String> overrides;
     private RunSetup setup;
     private RunDevice device;
@@ -67,6 +69,7 @@ public final class Replay implements AutoCloseable {
         this.data = data;
         this.fingerprint = fingerprint;
         this.baseStep = base.step();
+        this.replies = new ReplayedReplies(run.dir());
         this.step = base.step();
         this.appliedSteps = base.appliedSteps();
         open(base, RunStateSource::new);
@@ -76,6 +79,7 @@ public final class Replay implements AutoCloseable {
         RunSetup next = run.setupOf(step + 1).withArithmeticOf(fingerprint);
         RunDevice opened =
                 RunDevice.open(library, next, source.apply(next), BufferSource.PRIVATE, CompletionScorer.of(next));
+        opened.setReplyRecord(replies);
         try {
             for (int bucket = 0; bucket < opened.memory().buckets().size(); bucket++) {
                 opened.load(base, bucket, true);
@@ -156,13 +160,21 @@ public final class Replay implements AutoCloseable {
         return UncorrectedSteps.inReplay(run.dir(), baseStep, Optional.ofNullable(fingerprint), fingerprint());
     }
 
-    /** Computes the next step and compares it with the ledger. */
+    /**
+     * Computes the next step and compares it with the ledger. If no recorded replies fit the step, it differs and stays
+     * incomplete.
+     */
     public ReplayRule.Decision next() throws IOException, InterruptedException {
         RunDevice current = device();
         long stepNumber = step + 1;
-        Decision decision = new TrainStep(
-                        current, StepSpecs.of(setup, current.memory().buckets()))
-                .run(stepNumber, appliedSteps, leaf -> tokens(stepNumber, leaf));
+        Decision decision;
+        try {
+            decision = new TrainStep(
+                            current, StepSpecs.of(setup, current.memory().buckets()))
+                    .run(stepNumber, appliedSteps, leaf -> tokens(stepNumber, leaf));
+        } catch (RewardFailed e) {
+            return replies.misfit(stepNumber).orElseThrow(() -> e);
+        }
         step = stepNumber;
         appliedSteps = decision.appliedSteps();
         return ReplayRule.decide(run.ledger().read(stepNumber), StepRecords.of(decision, data.feed(), setup.traits()));

@@ -152,6 +152,19 @@ public final class StepReplay {
         }
     }
 
+    /** Throws if the run records replies, and lacks those of a step that the replay needs. */
+    public void requireReplies() throws IOException {
+        RunSpec.Training spec = run.spec();
+        if (spec.kind().hasRewards() && spec.objective().grpo().feedback().recorded()) {
+            new ReplayedReplies(run.dir())
+                    .requireSteps(
+                            base().map(checkpoint ->
+                                            checkpoint.manifest().facts().step())
+                                    .orElse(0L),
+                            step);
+        }
+    }
+
     /** Throws if the recipe digest has changed, for example because the initial model was modified. */
     public void requireSameRecipeDigest(String currentDigest) throws IOException {
         if (!currentDigest.equals(recipeDigest)) {
