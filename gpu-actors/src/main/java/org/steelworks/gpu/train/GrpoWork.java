@@ -1,6 +1,5 @@
 package org.steelworks.gpu.train;
 
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -13,6 +12,7 @@ import org.steelworks.core.reward.AnswerDigest;
 import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.reward.Episode;
 import org.steelworks.core.reward.RewardFunction.Verdict;
+import org.steelworks.core.spec.FeedbackSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.model.DeviceVectors;
@@ -178,24 +178,18 @@ record GrpoWork(
     }
 
     private AnsweredPrompt answered(long sampleIndex, int[] sample, List<Episode> group) {
-        double[] advantages =
-                Advantages.of(rewards(group), setup.objective().grpo().scaled());
-        List<AnsweredPrompt.Scored> answers = new ArrayList<>();
-        for (int i = 0; i < group.size(); i++) {
-            Episode episode = group.get(i);
-            answers.add(new AnsweredPrompt.Scored(
-                    episode.score().text(),
-                    episode.sampledTokens(),
-                    episode.score().verdict(),
-                    episode.score().reward(),
-                    advantages[i],
-                    episode.isCutOff()));
-        }
-        return new AnsweredPrompt(
+        ObjectiveSpec.Grpo settings = setup.objective().grpo();
+        String row = PromptSample.row(sample);
+        return AnsweredPrompt.of(
                 sampleIndex / setup.train().globalBatch() + 1,
                 sampleIndex,
-                source.judge().prompt(PromptSample.prompt(sample), PromptSample.row(sample)),
-                answers,
+                source.judge().prompt(PromptSample.prompt(sample), row),
+                row,
+                group,
+                Advantages.of(rewards(group), settings.scaled()),
+                settings.feedback().weights().stream()
+                        .map(FeedbackSpec.Weight::name)
+                        .toList(),
                 source.judge().warning());
     }
 

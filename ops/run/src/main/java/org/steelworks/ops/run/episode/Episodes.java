@@ -13,7 +13,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.Episode;
@@ -30,7 +29,7 @@ import org.steelworks.ops.run.episode.EpisodeEntry.Reply;
  * Plays episodes in rounds: all running episodes finish a turn, and then all get their replies. The timing of replies
  * therefore changes no token. Live episodes and repeats of an entry take the same path. Not thread-safe.
  */
-public final class Episodes implements EpisodePlayer {
+public final class Episodes implements EpisodePlayer, AutoCloseable {
     private final ObjectiveSpec.Grpo settings;
     private final Environment environment;
     private final EpisodeFormat format;
@@ -61,10 +60,14 @@ public final class Episodes implements EpisodePlayer {
     }
 
     /** Returns what the user must know about the environment or the chat template, or an empty reason. */
-    public List<Reason> warnings() {
-        return Stream.of(environment.warning(), format.warning())
-                .filter(warning -> !warning.isEmpty())
-                .toList();
+    public Reason warning() {
+        return environment.warning().and(format.warning());
+    }
+
+    /** Closes the environment. */
+    @Override
+    public void close() {
+        environment.close();
     }
 
     @Override

@@ -1,15 +1,17 @@
 package org.steelworks.ops.run.finetune;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reward.EpisodePlayer;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.reward.RewardFunction.Answer;
@@ -22,6 +24,10 @@ import org.steelworks.eval.task.answer.ExtractedAnswer;
 import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.eval.task.reward.AnswerKey;
 import org.steelworks.eval.task.reward.RewardRule;
+import org.steelworks.ops.run.episode.ChatEpisodeFormat;
+import org.steelworks.ops.run.episode.EpisodeJudge.Finished;
+import org.steelworks.ops.run.episode.Episodes;
+import org.steelworks.ops.run.episode.OpenEnv;
 import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.tokens.Tokenizer;
@@ -42,17 +48,15 @@ public final class CompletionScorer implements RewardFunction {
     private Tokenizer tokenizer;
     private Tokenizer earlierTokenizer;
 
-    /**
-     * An episode that has ended.
-     *
-     * @param row the task's dataset row, as JSON
-     * @param completion the text of the model's last turn
-     * @param messages the whole conversation, in the format of OpenAI's API
-     */
-    record Finished(String row, String prompt, String completion, boolean isCutOff, ArrayNode messages) {}
+    private final ObjectiveSpec.Grpo settings;
+    /** Null until they are needed. */
+    private Episodes episodes;
+
+    private volatile Consumer<Reason> waitListener = reason -> {};
 
     /** @param folder the folder of the run's tokenizer */
     public CompletionScorer(ObjectiveSpec.Grpo settings, Path folder) {
+        this.settings = settings;
         this.folder = folder;
         this.includesPrompt = settings.seesAll();
         this.listedEnds = settings.listedEnds();
@@ -150,8 +154,29 @@ public final class CompletionScorer implements RewardFunction {
     }
 
     @Override
+    public Optional<EpisodePlayer> episodes() {
+        if (episodes == null && settings.feedback().hasEnvironment()) {
+            episodes = new Episodes(
+                    settings,
+                    OpenEnv.connect(settings.feedback().environment(), reason -> waitListener.accept(reason)),
+                    ChatEpisodeFormat.open(folder, tokenizer()),
+                    this::text,
+                    program == null ? null : this::scoreEpisodes);
+        }
+        return Optional.ofNullable(episodes);
+    }
+
+    @Override
+    public void setWaitListener(Consumer<Reason> listener) {
+        waitListener = listener;
+    }
+
+    @Override
     public Reason warning() {
-        return program == null ? Reason.NONE : program.warning();
+        return Stream.of(
+                        program == null ? Reason.NONE : program.warning(),
+                        episodes == null ? Reason.NONE : episodes.warning())
+                .reduce(Reason.NONE, Reason::and);
     }
 
     /** Whether a prompt ends inside a reasoning block. */
@@ -235,6 +260,9 @@ public final class CompletionScorer implements RewardFunction {
 
     @Override
     public void close() {
+        if (episodes != null) {
+            episodes.close();
+        }
         if (earlierTokenizer != null) {
             earlierTokenizer.close();
         }
