@@ -268,6 +268,10 @@ Give --slice K, or give -Dtest without --long: it includes the class's long test
         ensure_venv
         "$home/.ci/openai-clients" || fail "OpenAI's clients could not be installed"
     fi
+    if [ "$mode" = long ] && long_rows | rows_use "$home" OpenEnvProcess; then
+        ensure_venv
+        "$home/.ci/openenv" || fail "OpenEnv could not be installed"
+    fi
     # C2 pays off only in the call of Maven that runs Error Prone.
     given_options=${MAVEN_OPTS:-}
     export MAVEN_OPTS="-XX:TieredStopAtLevel=1 $given_options"

@@ -76,7 +76,7 @@ public final class ExampleFolder {
         return paths;
     }
 
-    private static String readResource(String name) throws IOException {
+    static String readResource(String name) throws IOException {
         try (InputStream in = ExampleFolder.class.getResourceAsStream(name)) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }

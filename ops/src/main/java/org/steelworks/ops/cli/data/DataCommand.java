@@ -40,6 +40,7 @@ import org.steelworks.ops.cli.console.StatusLine;
 import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.examples.ExampleFolder;
+import org.steelworks.ops.examples.RoomsTask;
 import org.steelworks.ops.examples.SteelLlmMiniature;
 import org.steelworks.ops.run.data.StoppedRunData;
 import org.steelworks.ops.run.finetune.TuningExamples;
@@ -235,7 +236,8 @@ public final class DataCommand implements Runnable {
             description = {
                 "Write a sample dataset.",
                 "The task orders turns free-text orders into JSON, and is meant for a pretrained model. The task chat"
-                        + " asks about the quickstart's corpus, and has recipes for the quickstart's model. The task steel-llm is a miniature of Steel-LLM's raw data and recipes, for docs/guides/reproduce-steel-llm.md.",
+                        + " asks about the quickstart's corpus, and has recipes for the quickstart's model. The task steel-llm is a miniature of Steel-LLM's raw data and recipes, for docs/guides/reproduce-steel-llm.md."
+                        + " The task rooms teaches tool calls over several turns, and has a recipe, a reward program and an OpenEnv server.",
                 "",
                 "steel data example --task orders cafe",
                 "steel finetune HuggingFaceTB/SmolLM2-135M-Instruct --data cafe/orders.csv --out cafe/sft",
@@ -250,7 +252,7 @@ public final class DataCommand implements Runnable {
                             names = "--task",
                             paramLabel = "T",
                             defaultValue = "chat",
-                            description = "The dataset: orders, chat or steel-llm (default: ${DEFAULT-VALUE}).")
+                            description = "The dataset: orders, chat, rooms or steel-llm (default: ${DEFAULT-VALUE}).")
                     String task,
             @Option(
                             names = "--model",
@@ -278,9 +280,18 @@ public final class DataCommand implements Runnable {
             SteelLlmMiniature.write(dir).forEach(spec.commandLine().getOut()::println);
             return 0;
         }
+        if (task.equals("rooms")) {
+            if (!model.equals(Path.of(QUICKSTART_RUN))) {
+                throw new CommandFailure(
+                        CommandFailure.USAGE,
+                        "--task rooms names its own model: leave out --model, and change model.init in its recipe");
+            }
+            RoomsTask.write(dir).forEach(spec.commandLine().getOut()::println);
+            return 0;
+        }
         if (!task.equals("chat")) {
             throw new CommandFailure(
-                    CommandFailure.USAGE, "--task " + task + " is unknown: give orders, chat or steel-llm");
+                    CommandFailure.USAGE, "--task " + task + " is unknown: give orders, chat, rooms or steel-llm");
         }
         Optional<HubName> name =
                 model.equals(Path.of(QUICKSTART_RUN)) ? Optional.empty() : HubArguments.asHubName(model);
