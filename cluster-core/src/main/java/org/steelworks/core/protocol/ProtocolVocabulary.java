@@ -27,6 +27,7 @@ import org.steelworks.core.progress.InflowMeter;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
+import org.steelworks.core.reward.ReplyKey;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.reward.Transcript;
 import org.steelworks.core.spec.AttentionSpec;
@@ -183,6 +184,17 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 EnvironmentSpec.Total.class,
                 Transcript.class,
                 Transcript.Message.class,
-                LoraSpec.BaseFormat.class);
+                LoraSpec.BaseFormat.class,
+                ReplyKey.class,
+                ReplyChunk.class,
+                WorkerProtocol.ReplySession.class,
+                WorkerProtocol.ListReplies.class,
+                WorkerProtocol.ReadReply.class,
+                WorkerProtocol.AppendReply.class,
+                WorkerProtocol.RepliesListed.class,
+                WorkerProtocol.ReplyRead.class,
+                WorkerProtocol.ReplyChunkWanted.class,
+                WorkerProtocol.RepliesUnusable.class,
+                WorkerProtocol.Awaiting.class);
     }
 }

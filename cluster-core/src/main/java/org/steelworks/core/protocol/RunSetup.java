@@ -87,6 +87,13 @@ public record RunSetup(
         return train.device() == TrainSpec.Device.CUDA && nodeThreads == 1 ? threads : nodeThreads;
     }
 
+    /** Whether the run's steps depend on its record of replies. */
+    public boolean recordsReplies() {
+        return objective != null
+                && objective.method() instanceof ObjectiveSpec.Grpo grpo
+                && grpo.feedback().recorded();
+    }
+
     /** The kernels that a worker must use, or AUTO if it chooses them. */
     public TrainSpec.Kernels kernels() {
         return choosesKernels() ? train.kernels() : TrainSpec.Kernels.STOCK;

@@ -4,6 +4,7 @@ import java.util.List;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.bucket.SavedBucket;
+import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
@@ -14,6 +15,7 @@ import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
+import org.steelworks.core.reward.ReplyKey;
 
 /**
  * Messages between a run's coordinator and the worker processes, relayed by each worker's actor on its node. Delivery
@@ -68,6 +70,34 @@ public final class WorkerProtocol {
 
     /** The node has a new actor system: report to {@code node} from now on. Answered by Up. */
     public record Reattach(ActorRef<FromWorker> node) implements ToWorker {}
+
+    /** Names a member's play of one micro-batch. Requests for recorded replies and their answers carry it. */
+    public record ReplySession(RunId run, long generation, ReplyKey key) {}
+
+    /** The answer to a {@link ReplyRequest}. */
+    public sealed interface ReplyAnswer extends ToWorker {
+        ReplySession session();
+    }
+
+    /**
+     * The key's durable entries, oldest first.
+     *
+     * @param isReadOnly whether the run is a replay, which must not play live
+     */
+    public record RepliesListed(ReplySession session, List<Digest128> entries, boolean isReadOnly)
+            implements ReplyAnswer {
+        public RepliesListed {
+            entries = List.copyOf(entries);
+        }
+    }
+
+    public record ReplyRead(ReplySession session, ReplyChunk chunk) implements ReplyAnswer {}
+
+    /** The coordinator needs the new entry's chunk at this offset next. */
+    public record ReplyChunkWanted(ReplySession session, Digest128 entry, int offset) implements ReplyAnswer {}
+
+    /** The record cannot be used, so the run must fail with this message. */
+    public record RepliesUnusable(ReplySession session, String message) implements ReplyAnswer {}
 
     /** A message from a worker process. */
     public sealed interface FromWorker extends WireMessage {}
@@ -160,6 +190,26 @@ public final class WorkerProtocol {
 
     /** Generated completions, for display only. Nothing waits for this message, and it is not resent. */
     public record Answered(RunId run, Member member, AnsweredPrompt prompt) implements FromMember {}
+
+    /** A request for the run's record of replies. A member has one at a time, and resends it until it is answered. */
+    public sealed interface ReplyRequest extends FromMember {
+        ReplySession session();
+    }
+
+    /** Answered by RepliesListed. */
+    public record ListReplies(ReplySession session, Member member) implements ReplyRequest {}
+
+    /** Answered by ReplyRead, or by RepliesListed if the key has no such entry. */
+    public record ReadReply(ReplySession session, Member member, Digest128 entry, int offset) implements ReplyRequest {}
+
+    /** Answered by ReplyChunkWanted, or by RepliesListed once the whole entry is durable. */
+    public record AppendReply(ReplySession session, Member member, ReplyChunk chunk) implements ReplyRequest {}
+
+    /** Why the member waits for its environment or reward program, or an empty reason once it continues. */
+    public record Awaiting(RunId run, Member member, Reason reason) implements FromMember {
+        /** The interval at which a member repeats the message while it waits. */
+        public static final long REPEAT_NS = 1_000_000_000L;
+    }
 
     /** The member failed to save its checkpoint part. */
     public record SaveFailed(RunId run, Member member, long generation, long step, String reason)

@@ -62,6 +62,7 @@ final class RunDriver implements CoordinatorPort {
     private final WorkerRoster roster;
     private final RunReports reports;
     private final StopTiming stops;
+    private final ReplyDesk replies;
 
     private GenerationPlan pendingPlan;
     private int pendingDataChanges;
@@ -95,6 +96,7 @@ final class RunDriver implements CoordinatorPort {
                 assignment, slots, devices, stateMachine, chapters, life, environment, this::publishEvent);
         this.reports = new RunReports(assignment, stateMachine, slots, life, environment);
         this.stops = new StopTiming(life, stateMachine, nowNs());
+        this.replies = new ReplyDesk(ports, environment, assignment.purpose() == RunAssignment.Purpose.REPLAY);
         stateMachine.takeover().rollback(history.requiredRollback());
         if (chapters.current().fingerprint() != null) {
             startRecoveredRollback(chapters.current().fingerprint());
@@ -105,6 +107,11 @@ final class RunDriver implements CoordinatorPort {
         } else if (state.plan() != null) {
             boolean feedMoved = state.feed() != null && !state.feed().equals(feed.endpoint());
             stateMachine.takeover().recover(state.plan(), feedMoved);
+        }
+        if (ports.isReplicated()
+                && assignment.setup().recordsReplies()
+                && assignment.purpose() != RunAssignment.Purpose.REPLAY) {
+            stateMachine.takeover().discardWorkersState();
         }
         stateMachine.takeover().data(history.data(), history.hasPendingDataChanges());
         stateMachine.takeover().audits(history.audits());
@@ -297,7 +304,17 @@ final class RunDriver implements CoordinatorPort {
         } else if (message instanceof WorkerProtocol.Answered answered
                 && answered.run().equals(run)) {
             ports.recordAnswers(answered.prompt());
+        } else if (message instanceof WorkerProtocol.ReplyRequest request && isCurrent(request.session())) {
+            replies.onRequest(request, answer -> slot.tell(new SlotProtocol.Deliver(request.member(), answer)));
+        } else if (message instanceof WorkerProtocol.Awaiting awaiting
+                && awaiting.run().equals(run)) {
+            reports.onAwaiting(awaiting);
         }
+    }
+
+    /** A superseded coordinator must not serve the generations of its successor, which writes their ledger lines. */
+    private boolean isCurrent(WorkerProtocol.ReplySession session) {
+        return session.run().equals(run) && session.generation() == stateMachine.generationNumber();
     }
 
     void onTick() {
@@ -313,7 +330,9 @@ final class RunDriver implements CoordinatorPort {
         }
         roster.persistentRefusals().ifPresent(this::onAllRefused);
         stateMachine.onTick(nowNs());
+        replies.onTick();
         reports.onTick();
+        reports.takeWaitEvent().ifPresent(this::publishEvent);
         reports.reportKind(chapters.kind());
         stops.pauseWhenDue(nowNs());
         if (nowNs() - timesShownNs >= TIMES_INTERVAL_NS

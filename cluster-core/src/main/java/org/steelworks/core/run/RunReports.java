@@ -1,11 +1,14 @@
 package org.steelworks.core.run;
 
 import java.util.List;
+import java.util.Optional;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.machine.CoordinatorMachine;
+import org.steelworks.core.run.machine.RunNotice;
 
 /** Tells the job scheduler about a run's members, limits and waits, whenever they change. */
 final class RunReports {
@@ -17,6 +20,7 @@ final class RunReports {
     private final SlotTable slots;
     private final RunLife life;
     private final RunEnvironment environment;
+    private final WorkerWaits workerWaits = new WorkerWaits();
     private RunUpdate.Limits limits = RunUpdate.Limits.NONE;
     private RunUpdate.Regrouped membership;
     private long membershipChanges;
@@ -78,6 +82,29 @@ final class RunReports {
         }
     }
 
+    void onAwaiting(WorkerProtocol.Awaiting report) {
+        if (isTraining()) {
+            workerWaits.onReport(report.member(), report.reason(), environment.nowNs());
+        }
+    }
+
+    /** Returns a due event about the workers' waits for replies. Call it on each tick. */
+    Optional<RunNotice> takeWaitEvent() {
+        if (!isTraining()) {
+            workerWaits.clear();
+        }
+        return workerWaits
+                .onTick(environment.nowNs())
+                .map(event ->
+                        RunNotice.of(event.type(), machine.generationNumber(), event.worker(), -1, event.reason()));
+    }
+
+    private boolean isTraining() {
+        return !life.hasResult()
+                && (machine.phase() == CoordinatorMachine.Phase.RUNNING
+                        || machine.phase() == CoordinatorMachine.Phase.FORMING);
+    }
+
     void reportKind(DeviceKind current) {
         if (!current.equals(kind)) {
             kind = current;
@@ -129,6 +156,8 @@ final class RunReports {
         Reason reason = machine.blockedReason();
         if (reason.isEmpty() && lacksWorkers) {
             reason = slotWaitReason;
+        } else if (reason.isEmpty() && isTraining()) {
+            reason = workerWaits.reason();
         }
         if (!reason.equals(waitReason)) {
             waitReason = reason;

@@ -229,6 +229,14 @@ public interface RunStorage {
      */
     CompletionStage<Replies> appendReply(ReplyKey key, ReplyEntry entry);
 
+    /**
+     * Whether control nodes keep their own copies of the folder. A coordinator does not wait for a silent standby, so this
+     * copy may lack recorded replies that an earlier coordinator has acknowledged.
+     */
+    default boolean isReplicated() {
+        return false;
+    }
+
     /** Makes everything durable and closes the files. Must be the last call, and is idempotent. */
     CompletionStage<Done> close();
 }

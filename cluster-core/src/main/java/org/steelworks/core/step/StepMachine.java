@@ -80,6 +80,9 @@ public final class StepMachine {
     private long stepStartNs;
     private long nextHeartbeatNs = Long.MIN_VALUE;
 
+    /** The newest failure, or null. */
+    private StepNotice.Failed failure;
+
     /**
      * @param self this worker's current incarnation
      * @param spec the step settings from the recipe
@@ -470,6 +473,15 @@ public final class StepMachine {
         tryPrepare(nowNs);
     }
 
+    /**
+     * Called when a computation has failed in a way that would recur on any worker. The coordinator may be away, so the
+     * report is repeated until it stops the generation.
+     */
+    public void onFailed(String reason) {
+        failure = new StepNotice.Failed(generation(), reason);
+        port.report(failure);
+    }
+
     private void tryReduceAll() {
         if (phase == Phase.STEPPING) {
             reductions.tryReduceAll();
@@ -736,6 +748,9 @@ public final class StepMachine {
         if (nowNs >= nextHeartbeatNs) {
             nextHeartbeatNs = nowNs + HEARTBEAT_NS;
             port.report(heartbeat());
+            if (failure != null && failure.generation() == generation() && phase != Phase.STOPPED) {
+                port.report(failure);
+            }
         }
         if (phase == Phase.CATCHING_UP && resendTimer.isDue(nowNs)) {
             catchUp.fetchMissing(nowNs, false);

@@ -31,7 +31,6 @@ import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.progress.Activity;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.RunSetup;
-import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.step.AuditTask;
@@ -65,7 +64,7 @@ final class DeviceTasks {
     private final BlockMemory blocks;
     private final StepMachine machine;
     private final Consumer<Runnable> agentExecutor;
-    private final Consumer<StepNotice> report;
+
     private final Consumer<Throwable> onFatalError;
     private final List<List<Bucket>> bucketsBySection;
     private final AtomicLong currentComputeId = new AtomicLong();
@@ -100,7 +99,6 @@ final class DeviceTasks {
             BlockMemory blocks,
             StepMachine machine,
             Consumer<Runnable> agentExecutor,
-            Consumer<StepNotice> report,
             Consumer<Throwable> onFatalError) {
         this.setup = setup;
         this.device = device;
@@ -109,7 +107,7 @@ final class DeviceTasks {
         this.blocks = blocks;
         this.machine = machine;
         this.agentExecutor = agentExecutor;
-        this.report = report;
+
         this.onFatalError = onFatalError;
         this.bucketsBySection =
                 runDevice.memory().buckets().bySection(runDevice.memory().table());
@@ -166,8 +164,7 @@ final class DeviceTasks {
             if (error == null) {
                 agentExecutor.accept(() -> callback.accept(result));
             } else if (error instanceof RewardFailed) {
-                agentExecutor.accept(
-                        () -> report.accept(new StepNotice.Failed(machine.generation(), error.getMessage())));
+                agentExecutor.accept(() -> machine.onFailed(error.getMessage()));
             } else if (!(error instanceof ComputeCancelled)) {
                 onFatalError.accept(error);
             }
@@ -368,8 +365,7 @@ final class DeviceTasks {
 
     void apply(Decision decision, int[] buckets) {
         MissingRewardRule.failure(setup.objective(), decision.step(), decision.figures())
-                .ifPresent(reason ->
-                        agentExecutor.accept(() -> report.accept(new StepNotice.Failed(machine.generation(), reason))));
+                .ifPresent(reason -> agentExecutor.accept(() -> machine.onFailed(reason)));
         String name = "apply step " + decision.step();
         IntConsumer onUpdated = bucket -> agentExecutor.accept(() -> machine.onUpdated(decision.step(), bucket));
         Consumer<BitSet> onApplied = lost -> machine.onApplied(decision.step(), buckets, lost, System.nanoTime());

@@ -32,6 +32,7 @@ import org.steelworks.core.step.Item;
 import org.steelworks.core.step.Prepared;
 import org.steelworks.core.step.StepMachine;
 import org.steelworks.core.step.StepPort;
+import org.steelworks.core.step.WaitReporter;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.train.RunDevice;
 import org.steelworks.gpu.train.StepSpecs;
@@ -61,6 +62,8 @@ final class StepEngine implements StepPort {
     private final WeightExchange weights;
     private final PeerExchange peers;
     private final LinkMonitor links;
+    private final RemoteReplies replies;
+    private final WaitReporter waits;
     /** The number of item fragments received as of the last tick. */
     private long fragmentsReceived;
     /** The number of fully received items. Partly received large items are counted in {@link #fragmentsReceived}. */
@@ -102,10 +105,14 @@ final class StepEngine implements StepPort {
                 new StepMachine(self, StepSpecs.of(setup, runDevice.memory().buckets()), this);
         // A late result would start more work on a device that is closing.
         Consumer<Runnable> whileOpen = task -> agentExecutor.accept(() -> runIfOpen(task));
-        this.tasks = new DeviceTasks(
-                setup, device, updates, runDevice, blocks, machine, whileOpen, this::report, onFatalError);
+        this.tasks = new DeviceTasks(setup, device, updates, runDevice, blocks, machine, whileOpen, onFatalError);
         this.weights = new WeightExchange(setup, dataPlane, runDevice.memory(), tasks);
         this.peers = new PeerExchange(setup.run().tag(), self, dataPlane, runDevice, machine, weights, this::report);
+        this.replies = new RemoteReplies(setup.run(), self, coordinator);
+        this.waits =
+                new WaitReporter(reason -> coordinator.send(new WorkerProtocol.Awaiting(setup.run(), self, reason)));
+        runDevice.setReplyRecord(replies);
+        runDevice.setWaitListener(waits::onWait);
         runDevice.setAnswerListener(prompt ->
                 coordinator.send(new WorkerProtocol.Answered(setup.run(), self, prompt.truncatedTo(MAX_TEXT_CHARS))));
     }
@@ -154,6 +161,7 @@ final class StepEngine implements StepPort {
         if (machine.wouldEnter(generation.number())) {
             cancelCompute();
             tasks.invalidateWeights();
+            replies.enterGeneration(generation.number());
             ExchangePlan exchange = new ExchangePlan(generation, tree);
             peers.enter(generation, exchange, endpoints, feed);
             links.enter(feed, nowNs);
@@ -186,7 +194,12 @@ final class StepEngine implements StepPort {
         machine.onRecorded(step);
     }
 
+    void onReplies(WorkerProtocol.ReplyAnswer answer) {
+        replies.onAnswer(answer);
+    }
+
     void tick(long nowNs) {
+        waits.onTick(() -> progress().activity().isWork(), nowNs);
         if (tasks.validation() != null) {
             tasks.validation().poll(nowNs);
         }

@@ -119,6 +119,8 @@ public final class WorkerEngine implements AutoCloseable {
             executeIfCurrentRun(recorded.run(), () -> engine.onRecorded(recorded.step()));
         } else if (message instanceof WorkerProtocol.Save save) {
             executeIfCurrentRun(save.run(), () -> engine.machine().onSave(save.generation(), save.step()));
+        } else if (message instanceof WorkerProtocol.ReplyAnswer answer) {
+            executeIfCurrentRun(answer.session().run(), () -> engine.onReplies(answer));
         } else if (message instanceof WorkerProtocol.Leave leave) {
             loop.execute(() -> leave(leave.run()));
         }

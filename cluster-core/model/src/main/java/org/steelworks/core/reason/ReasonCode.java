@@ -68,6 +68,9 @@ public enum ReasonCode {
     // Why a generation is formed
     RUN_STARTS("the run starts"),
     COORDINATOR_RESTARTED("the coordinator restarted"),
+    REPLIES_UNCOPIED(
+            "the coordinator restarted, and its copy of the run may lack the replies of the newest steps, so the run returns to a checkpoint"),
+    WAIT_ENDED("no worker waits for replies any more"),
     WORKER_JOINS("{0} joins"),
     LATE_WORKER_JOINS("a worker that registered meanwhile joins"),
     WORKER_LOST("{0} was lost: {1}"),

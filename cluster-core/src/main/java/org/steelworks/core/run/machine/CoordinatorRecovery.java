@@ -16,6 +16,7 @@ public final class CoordinatorRecovery {
 
     private final CoordinatorParts run;
     private boolean recovering;
+    private boolean discardsState;
 
     CoordinatorRecovery(CoordinatorParts run) {
         this.run = run;
@@ -47,6 +48,16 @@ public final class CoordinatorRecovery {
     public void skipGenerations(long last) {
         run.generations.skipTo(last);
         run.history.recover();
+    }
+
+    /**
+     * Makes the run continue from a checkpoint, because steps that only the workers know must not reach the ledger. Must
+     * directly follow {@link #recover} or {@link #skipGenerations}, if one of them is called.
+     */
+    public void discardWorkersState() {
+        discardsState = true;
+        run.workers.missing().clear();
+        run.generations.closeChapterAt(run.generations.number());
     }
 
     /**
@@ -100,6 +111,9 @@ public final class CoordinatorRecovery {
      * @param workerGeneration the worker's current generation
      */
     void onRegistered(Member member, long workerGeneration) {
+        if (discardsState && recovering && workerGeneration > 0) {
+            run.planner.setReason(ReasonCode.REPLIES_UNCOPIED.of());
+        }
         if (recovering
                 && workerGeneration == run.generations.number()
                 && !run.generations.isForeign(workerGeneration)

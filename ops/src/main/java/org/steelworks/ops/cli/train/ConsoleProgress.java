@@ -141,7 +141,9 @@ final class ConsoleProgress implements JobFollower.Listener {
             printWarning(event);
             return;
         }
-        if (!SHOWN_EVENTS.contains(type)
+        boolean workerWaits =
+                type.equals("waiting") && !event.path("worker").asText("").isEmpty();
+        if (!(SHOWN_EVENTS.contains(type) || workerWaits)
                 || (type.equals("joined") && !started)
                 || (laterJob && !started && (type.equals("examples") || type.equals("restored")))) {
             return;

@@ -19,6 +19,11 @@ final class ReplicationBarrier {
         this.replication = replication;
     }
 
+    /** Whether other control nodes keep copies. Thread-safe. */
+    boolean hasReplicas() {
+        return !replication.equals(Replication.NONE);
+    }
+
     /** Runs the action once the files' current state is replicated, or immediately if there are no replicas. */
     void whenReplicated(boolean includeSubfolders, Runnable action) {
         pending.add(new PendingAction(replication.markChanged(), includeSubfolders, action));

@@ -748,6 +748,11 @@ public final class RunFiles implements RunStorage {
     }
 
     @Override
+    public boolean isReplicated() {
+        return gate.hasReplicas();
+    }
+
+    @Override
     public CompletionStage<Replies> readReplies(ReplyKey key) {
         return submit(() -> replies.read(key)).thenCompose(read -> read);
     }
