@@ -64,8 +64,21 @@ public final class ObjectiveMetrics {
             metrics.put("no_answer", sums.get(GrpoLoss.Metric.NO_ANSWER.ordinal()) / completionCount);
             metrics.put("cut_off", sums.get(GrpoLoss.Metric.CUT_OFF.ordinal()) / completionCount);
             metrics.put("equal_groups", sums.get(GrpoLoss.Metric.EQUAL_GROUPS.ordinal()) / prompts);
+            addFeedback(metrics, run, sums, completionCount);
         }
         return metrics;
+    }
+
+    private static void addFeedback(Map<String, Double> metrics, RunTraits run, List<Double> sums, double episodes) {
+        if (run.hasEnvironment()) {
+            metrics.put("turns", sums.get(GrpoLoss.Metric.TURNS.ordinal()) / episodes);
+            metrics.put("tool_calls", sums.get(GrpoLoss.Metric.TOOL_CALLS.ordinal()) / episodes);
+            metrics.put("tool_errors", sums.get(GrpoLoss.Metric.TOOL_ERRORS.ordinal()) / episodes);
+        }
+        int index = GrpoLoss.Metric.values().length;
+        for (String name : run.rewardNames()) {
+            metrics.put(RunTraits.NAMED_REWARD_PREFIX + name, sums.get(index++) / episodes);
+        }
     }
 
     private static void addDistillation(Map<String, Double> metrics, List<Double> sums) {

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 
 /** Reads the lines on a scoring program's standard output in bounded memory. One thread at a time may use it. */
 final class ProgramOutput {
-    /** Longer than any number, so that a program that never ends its line cannot fill the heap. */
+    /** Longer than any reply needs to be, so that a program that never ends its line cannot fill the heap. */
     private static final int MAX_LINE_CHARS = 1 << 16;
 
     private final BufferedReader reader;

@@ -21,7 +21,7 @@ import org.steelworks.core.reward.InputWait.State;
 import org.steelworks.core.s3.S3Credentials;
 
 /**
- * Runs a user's program, which reads one JSON line and prints one number. It may exit after each reply or keep serving
+ * Runs a user's program, which reads one JSON line and prints one reply. It may exit after each reply or keep serving
  * lines. Its standard error is kept for failure messages. Only {@link #close} may be called from another thread.
  */
 public final class ScoringProgram implements AutoCloseable {
@@ -32,7 +32,8 @@ public final class ScoringProgram implements AutoCloseable {
         /**
          * A reply counts once the program has finished with the line, so that no other output can be taken for it. The
          * proof is that the program waits for more input ({@link InputWait}) or has ended. If neither can be seen, the
-         * reply counts all the same, and {@link ScoringProgram#hasUnconfirmedReplies} says so.
+         * reply counts all the same, and {@link ScoringProgram#hasUnconfirmedReplies} says so. A reply that echoes the
+         * id of its line needs no such proof.
          */
         CONFIRMED
     }
@@ -75,7 +76,7 @@ public final class ScoringProgram implements AutoCloseable {
 
     private static final long MIN_POLL_NS = 50_000;
     private static final long MAX_POLL_NS = 20_000_000;
-    private static final long HEARTBEAT_MS = 500;
+    private static final long HEARTBEAT_MS = 100;
 
     private static final Pattern NUMBER = Pattern.compile("[-+]?\\.?[0-9][-+.0-9eE]*");
 
@@ -103,6 +104,10 @@ public final class ScoringProgram implements AutoCloseable {
     /** Whether to close standard input after each line, for programs that read to EOF before they reply. */
     private boolean readsUntilEof;
 
+    private ReplyFormat<?> lastFormat = ReplyFormat.NUMBER;
+    /** Whether the program has ever echoed an id. From then on, a line without one is stray output. */
+    private boolean echoesIds;
+
     private boolean hasUnconfirmedReplies;
     /** Whether the program has stayed busy for a whole timeout after a reply, so that waiting for it is of no use. */
     private boolean isAlwaysBusy;
@@ -125,24 +130,42 @@ public final class ScoringProgram implements AutoCloseable {
         this.timeout = timeout;
     }
 
+    /** Returns the program's number for a line. See {@link #ask}. */
+    public double score(String line, Runnable heartbeat) throws IOException {
+        return ask(line, ReplyFormat.NUMBER, heartbeat);
+    }
+
     /**
-     * Returns the program's number for a line.
+     * Returns the program's reply to a line.
      *
      * @param heartbeat called periodically while waiting
      * @throws IOException if the program gives none. It is killed, and the next call starts it again.
      */
-    public double score(String line, Runnable heartbeat) throws IOException {
+    public <T> T ask(String line, ReplyFormat<T> format, Runnable heartbeat) throws IOException {
+        lastFormat = format;
         try {
             String reply = answer(line, heartbeat);
-            if (mode == Mode.CONFIRMED) {
+            if (!confirmById(reply, format.echo(reply)) && mode == Mode.CONFIRMED) {
                 confirmReply(heartbeat);
             }
-            double number = number(reply);
+            T value = format.parse(reply);
             requireNoFurtherOutput();
-            return number;
+            return value;
         } catch (IOException e) {
             throw killAfter(e);
         }
+    }
+
+    /** Returns whether a reply has the id of its line. */
+    private boolean confirmById(String reply, ReplyFormat.Echo echo) throws StrayOutput {
+        if (echo == ReplyFormat.Echo.WRONG_ID || (echo == ReplyFormat.Echo.NO_ID && echoesIds)) {
+            throw new StrayOutput(
+                    "it printed '" + ChildProcess.truncate(reply) + "', which does not have the id of its input;"
+                            + " other output belongs on standard error",
+                    null);
+        }
+        echoesIds = echo == ReplyFormat.Echo.RIGHT_ID;
+        return echoesIds;
     }
 
     /**
@@ -161,7 +184,10 @@ public final class ScoringProgram implements AutoCloseable {
             closeInput();
             ProgramOutput output = stdout;
             List<String> numbers = new CopyOnWriteArrayList<>();
-            CompletableFuture<Void> reading = CompletableFuture.runAsync(() -> readNumbers(output, numbers), executor);
+            // A program that replies with numbers may end with a summary in any other form.
+            ReplyFormat<?> format = isNumber(lastReply) ? ReplyFormat.NUMBER : lastFormat;
+            CompletableFuture<Void> reading =
+                    CompletableFuture.runAsync(() -> readNumbers(output, format, numbers), executor);
             boolean isComplete = poll(reading::isDone, Math.min(FINISH_WAIT.toNanos(), timeoutNs()), heartbeat);
             if (!numbers.isEmpty() && numbers.size() < ENDLESS_NUMBERS && (isComplete || hasUnconfirmedReplies)) {
                 throw strayOutput(numbers.get(0), " at the end of its input");
@@ -188,28 +214,21 @@ public final class ScoringProgram implements AutoCloseable {
         return failure instanceof Silent ? new Silent(message, failure) : new IOException(message, failure);
     }
 
-    private static void readNumbers(ProgramOutput output, List<String> numbers) {
+    private static boolean isNumber(String line) {
+        return line != null && NUMBER.matcher(line.strip()).matches();
+    }
+
+    /** Collects the lines that could be taken for replies. */
+    private static void readNumbers(ProgramOutput output, ReplyFormat<?> format, List<String> numbers) {
         while (numbers.size() < ENDLESS_NUMBERS) {
             String line = output.nextLine();
             if (line == null) {
                 return;
             }
-            if (NUMBER.matcher(line.strip()).matches()) {
+            if (isNumber(line) || format.accepts(line)) {
                 numbers.add(line);
             }
         }
-    }
-
-    private static double number(String answer) throws IOException {
-        try {
-            double number = Double.parseDouble(answer.strip());
-            if (Double.isFinite(number)) {
-                return number;
-            }
-        } catch (NumberFormatException e) {
-            throw new IOException("it printed '" + ChildProcess.truncate(answer) + "', which is not a number", e);
-        }
-        throw new IOException("it printed " + answer.strip() + ", which is not a finite number");
     }
 
     private String answer(String line, Runnable heartbeat) throws IOException {
@@ -345,7 +364,7 @@ public final class ScoringProgram implements AutoCloseable {
         long startNs = System.nanoTime();
         if (process == null) {
             start();
-            if (mode == Mode.CONFIRMED && !readsUntilEof) {
+            if (mode == Mode.CONFIRMED && !readsUntilEof && !echoesIds) {
                 poll(
                         () -> inputWait.stateBeforeFirstLine() != State.BUSY || hasEnded() || stdout.hasPending(),
                         timeoutNs(),

@@ -12,6 +12,8 @@ import java.util.List;
  * @param precomputesReference whether the reference model scores the samples once, while they are encoded
  * @param rewardCommand the reward program and its arguments, or an empty list if the run has none
  * @param hasTeacher whether the run learns the distributions of a frozen teacher
+ * @param hasEnvironment whether the run plays episodes against an environment
+ * @param rewardNames the named rewards, in the order of their metric sums
  */
 public record RunTraits(
         RunKind kind,
@@ -20,13 +22,19 @@ public record RunTraits(
         boolean needsReferenceModel,
         boolean precomputesReference,
         List<String> rewardCommand,
-        boolean hasTeacher) {
+        boolean hasTeacher,
+        boolean hasEnvironment,
+        List<String> rewardNames) {
+
+    /** Precedes the name of a named reward in metrics. No other metric begins with it. */
+    public static final String NAMED_REWARD_PREFIX = "rewards_";
 
     public RunTraits {
+        rewardNames = List.copyOf(rewardNames);
         rewardCommand = List.copyOf(rewardCommand);
     }
 
-    /** Creates the traits of a run without a teacher. */
+    /** Creates the traits of a run without a teacher, an environment or named rewards. */
     public RunTraits(
             RunKind kind,
             int sequencesPerSample,
@@ -34,7 +42,16 @@ public record RunTraits(
             boolean needsReferenceModel,
             boolean precomputesReference,
             List<String> rewardCommand) {
-        this(kind, sequencesPerSample, rolloutTokens, needsReferenceModel, precomputesReference, rewardCommand, false);
+        this(
+                kind,
+                sequencesPerSample,
+                rolloutTokens,
+                needsReferenceModel,
+                precomputesReference,
+                rewardCommand,
+                false,
+                false,
+                List.of());
     }
 
     /** @param objective null for pretraining */
@@ -48,7 +65,9 @@ public record RunTraits(
                         false,
                         false,
                         List.of(),
-                        true))
+                        true,
+                        false,
+                        List.of()))
                 .orElse(plain);
     }
 
@@ -65,7 +84,17 @@ public record RunTraits(
                         sft -> new RunTraits(kind, sequences, 0, false, false, List.of()),
                         dpo -> new RunTraits(kind, sequences, 0, !dpo.keepReference(), dpo.keepReference(), List.of()),
                         grpo -> new RunTraits(
-                                kind, sequences, grpo.newTokens(), grpo.kl() != 0, false, grpo.command()));
+                                kind,
+                                sequences,
+                                grpo.newTokens(),
+                                grpo.kl() != 0,
+                                false,
+                                grpo.command(),
+                                false,
+                                grpo.feedback().hasEnvironment(),
+                                grpo.feedback().weights().stream()
+                                        .map(FeedbackSpec.Weight::name)
+                                        .toList()));
     }
 
     /** Returns whether the run generates tokens while it trains. That does not imply {@link RunKind#hasRewards}. */

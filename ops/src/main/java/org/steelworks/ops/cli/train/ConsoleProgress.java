@@ -220,7 +220,8 @@ final class ConsoleProgress implements JobFollower.Listener {
                 line.add(formatMetric("reward %.3f", leading))
                         .addSparkline(curve, 2)
                         .add(formatMetric("kl %.4f", "kl"))
-                        .add(formatMetric("length %.0f", "completion_tokens"));
+                        .add(formatMetric("length %.0f", "completion_tokens"))
+                        .add(feedbackMetrics());
             case MetricNames.REWARD_ACCURACY ->
                 line.add(formatMetric("accuracy %.2f", leading))
                         .addSparkline(curve, 2)
@@ -228,6 +229,18 @@ final class ConsoleProgress implements JobFollower.Listener {
                         .add(formatMetric("loss %.3f", MetricNames.LOSS));
             default -> line.add(formatMetric("loss %.3f", leading)).addSparkline(curve, 2);
         };
+    }
+
+    /** Returns the metrics of episodes, and the named rewards. A narrow terminal drops them. */
+    private FittedLine feedbackMetrics() {
+        FittedLine line = new FittedLine();
+        if (lastMetrics.has(MetricNames.TURNS)) {
+            line.add(formatMetric("turns %.1f", MetricNames.TURNS), 1)
+                    .add(formatMetric("calls %.1f", MetricNames.TOOL_CALLS), 3);
+        }
+        lastMetrics.fieldNames().forEachRemaining(metric -> MetricNames.rewardName(metric)
+                .ifPresent(name -> line.add(name + formatMetric(" %.2f", metric), 3)));
+        return line;
     }
 
     private String formatMetric(String format, String key) {

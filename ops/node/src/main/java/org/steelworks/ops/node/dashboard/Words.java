@@ -17,6 +17,7 @@ import org.steelworks.ops.node.status.Condition;
 import org.steelworks.ops.node.status.EventTone;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.machine.NodeFigures;
+import org.steelworks.ops.run.curves.MetricNames;
 
 /** Formats the localized fragments that pages share: state badges, reasons, timestamps and numbers. */
 record Words(Language language) {
@@ -29,7 +30,9 @@ record Words(Language language) {
 
     /** Returns the title of a field of {@code metrics.jsonl}, or its name if it has none. */
     String metric(String name) {
-        return language.has("metric." + name) ? translate("metric." + name) : name;
+        return MetricNames.rewardName(name)
+                .map(reward -> translate("chart.named_reward", reward))
+                .orElseGet(() -> language.has("metric." + name) ? translate("metric." + name) : name);
     }
 
     AlertMessages alertMessages() {

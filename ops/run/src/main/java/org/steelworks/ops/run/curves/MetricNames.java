@@ -2,12 +2,14 @@ package org.steelworks.ops.run.curves;
 
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.ledger.JsonLinesFile;
+import org.steelworks.core.spec.RunTraits;
 
 /** The names of the values in {@code metrics.jsonl} that get special treatment, and the order in which to show them. */
 public final class MetricNames {
@@ -15,6 +17,8 @@ public final class MetricNames {
     public static final String REWARD = "reward";
     public static final String REWARD_ACCURACY = "reward_accuracy";
     public static final String EQUAL_GROUPS = "equal_groups";
+    public static final String TURNS = "turns";
+    public static final String TOOL_CALLS = "tool_calls";
     public static final String GRAD_NORM = "grad_norm";
     public static final String LR = "lr";
     public static final String TOKENS_PER_SECOND = "tokens_per_second";
@@ -28,6 +32,7 @@ public final class MetricNames {
             StepMetricsJson.VALIDATION_REWARD,
             "kl",
             "completion_tokens",
+            TURNS,
             REWARD_ACCURACY,
             "reward_margin",
             LOSS,
@@ -65,6 +70,8 @@ public final class MetricNames {
                             "right",
                             "wrong",
                             "no_answer",
+                            TOOL_CALLS,
+                            "tool_errors",
                             "cut_off"))
             .collect(Collectors.toUnmodifiableSet());
 
@@ -110,7 +117,14 @@ public final class MetricNames {
     }
 
     public static boolean isMain(String name) {
-        return MAIN.contains(name);
+        return MAIN.contains(name) || rewardName(name).isPresent();
+    }
+
+    /** Returns the name that the recipe gives a metric's reward, or empty if the metric is no named reward. */
+    public static Optional<String> rewardName(String metric) {
+        return Optional.of(metric)
+                .filter(name -> name.startsWith(RunTraits.NAMED_REWARD_PREFIX))
+                .map(name -> name.substring(RunTraits.NAMED_REWARD_PREFIX.length()));
     }
 
     /** Whether only validated steps have this metric. */
@@ -127,8 +141,13 @@ public final class MetricNames {
                         names.add(name);
                     }
                 }));
-        return Stream.concat(
-                        MAIN.stream().filter(names::contains), names.stream().filter(SAFE_NAME.asMatchPredicate()))
+        List<String> safe = names.stream().filter(SAFE_NAME.asMatchPredicate()).toList();
+        return Stream.of(
+                        Stream.of(REWARD, StepMetricsJson.VALIDATION_REWARD).filter(names::contains),
+                        safe.stream().filter(name -> rewardName(name).isPresent()),
+                        MAIN.stream().filter(names::contains),
+                        safe.stream())
+                .flatMap(group -> group)
                 .distinct()
                 .toList();
     }

@@ -3,6 +3,8 @@ package org.steelworks.ops.run.finetune;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -15,6 +17,7 @@ import org.steelworks.core.reward.EpisodePlayer;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.reward.RewardFunction.Answer;
+import org.steelworks.core.reward.RewardFunction.Group;
 import org.steelworks.core.reward.RewardFunction.ScoredAnswer;
 import org.steelworks.core.reward.ScoringProgram;
 import org.steelworks.core.spec.ObjectiveSpec;
@@ -43,7 +46,7 @@ public final class CompletionScorer implements RewardFunction {
     /** Null if a program or an environment computes the rewards. */
     private final RewardRule rule;
     /** Null if the recipe has none. It starts when the first score is needed. */
-    private final RewardProgram program;
+    private final RewardPool program;
 
     private Tokenizer tokenizer;
     private Tokenizer earlierTokenizer;
@@ -63,7 +66,8 @@ public final class CompletionScorer implements RewardFunction {
         boolean usesProgram = !settings.command().isEmpty();
         this.rule = usesProgram || settings.reward().isEmpty() ? null : RewardRule.named(settings.reward());
         this.program = usesProgram
-                ? new RewardProgram(settings.command(), ScoringProgram.DEFAULT_TIMEOUT, settings.confined())
+                ? new RewardPool(
+                        settings.command(), settings.feedback(), ScoringProgram.DEFAULT_TIMEOUT, settings.confined())
                 : null;
     }
 
@@ -102,15 +106,38 @@ public final class CompletionScorer implements RewardFunction {
 
     @Override
     public List<ScoredAnswer> score(int[] prompt, String json, List<Answer> completions, Runnable heartbeat) {
-        RewardRow row = RewardRow.of(json);
-        String promptText = prompt(prompt, json);
-        return completions.stream()
+        return scoreAll(List.of(new Group(prompt, json, completions)), heartbeat)
+                .get(0);
+    }
+
+    @Override
+    public List<List<ScoredAnswer>> scoreAll(List<Group> groups, Runnable heartbeat) {
+        if (program == null) {
+            return groups.stream().map(group -> scoreWithRule(group, heartbeat)).toList();
+        }
+        List<Unscored> all = new ArrayList<>();
+        for (Group group : groups) {
+            RewardRow row = RewardRow.of(group.row());
+            String prompt = prompt(group.prompt(), group.row());
+            for (Answer answer : group.answers()) {
+                String text = text(row, answer);
+                all.add(new Unscored(row.line(prompt, text, !answer.hasStopToken()), text, !answer.hasStopToken()));
+            }
+        }
+        Iterator<ScoredAnswer> scores = scoreWithProgram(all, heartbeat).iterator();
+        return groups.stream()
+                .map(group ->
+                        group.answers().stream().map(answer -> scores.next()).toList())
+                .toList();
+    }
+
+    private List<ScoredAnswer> scoreWithRule(Group group, Runnable heartbeat) {
+        RewardRow row = RewardRow.of(group.row());
+        return group.answers().stream()
                 .map(completion -> {
                     heartbeat.run();
                     String text = text(row, completion);
-                    return program == null
-                            ? scoreWithRule(row, completion, text, ruleInput(row, prompt, completion, text))
-                            : scoreWithProgram(row, promptText, completion, text, heartbeat);
+                    return scoreWithRule(row, completion, text, ruleInput(row, group.prompt(), completion, text));
                 })
                 .toList();
     }
@@ -133,17 +160,25 @@ public final class CompletionScorer implements RewardFunction {
 
     /** Returns the program's score for each episode, in order. Without a program, each reward is 0. */
     List<ScoredAnswer> scoreEpisodes(List<Finished> episodes, Runnable heartbeat) {
-        return episodes.stream()
-                .map(episode -> scored(
-                        episode.completion(),
-                        program == null
-                                ? 0
-                                : program.reward(
-                                        RewardRow.of(episode.row())
-                                                .line(episode.prompt(), episode.completion(), episode.isCutOff()),
-                                        heartbeat),
-                        episode.isCutOff()))
-                .toList();
+        if (program == null) {
+            RewardReply.Reward none = new RewardReply.Reward(0, List.of());
+            return episodes.stream()
+                    .map(episode -> scored(episode.completion(), none, episode.isCutOff()))
+                    .toList();
+        }
+        return scoreWithProgram(
+                episodes.stream()
+                        .map(episode -> new Unscored(
+                                RewardRow.of(episode.row())
+                                        .line(
+                                                episode.prompt(),
+                                                episode.completion(),
+                                                episode.isCutOff(),
+                                                episode.messages()),
+                                episode.completion(),
+                                episode.isCutOff()))
+                        .toList(),
+                heartbeat);
     }
 
     @Override
@@ -226,15 +261,21 @@ public final class CompletionScorer implements RewardFunction {
                 explicitAnswer ? Verdict.WRONG : completion.hasStopToken() ? fallbackVerdict : Verdict.CUT_OFF);
     }
 
-    private ScoredAnswer scoreWithProgram(
-            RewardRow row, String promptText, Answer completion, String text, Runnable heartbeat) {
-        double reward = program.reward(row.line(promptText, text, !completion.hasStopToken()), heartbeat);
-        return scored(text, reward, !completion.hasStopToken());
+    private record Unscored(RewardLine line, String text, boolean isCutOff) {}
+
+    private List<ScoredAnswer> scoreWithProgram(List<Unscored> all, Runnable heartbeat) {
+        List<RewardReply.Reward> rewards =
+                program.rewards(all.stream().map(Unscored::line).toList(), heartbeat);
+        return IntStream.range(0, all.size())
+                .mapToObj(i ->
+                        scored(all.get(i).text(), rewards.get(i), all.get(i).isCutOff()))
+                .toList();
     }
 
-    private static ScoredAnswer scored(String text, double reward, boolean isCutOff) {
+    private static ScoredAnswer scored(String text, RewardReply.Reward reward, boolean isCutOff) {
         Verdict fallbackVerdict = isCutOff ? Verdict.CUT_OFF : Verdict.WRONG;
-        return new ScoredAnswer(text, reward, reward > 0 ? Verdict.RIGHT : fallbackVerdict);
+        return new ScoredAnswer(
+                text, reward.total(), reward.total() > 0 ? Verdict.RIGHT : fallbackVerdict, reward.parts());
     }
 
     @Override

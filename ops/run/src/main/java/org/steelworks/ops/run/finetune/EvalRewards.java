@@ -3,8 +3,10 @@ package org.steelworks.ops.run.finetune;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.steelworks.core.reward.ScoringProgram;
 import org.steelworks.core.spec.EvaluationSpec;
+import org.steelworks.core.spec.FeedbackSpec;
 import org.steelworks.eval.task.reward.AnswerKey;
 import org.steelworks.eval.task.reward.ExactMatch;
 import org.steelworks.eval.task.reward.ExampleReward;
@@ -30,10 +32,19 @@ public final class EvalRewards {
      * @param warnings receives what the user must know about a model's scores
      */
     public static ExampleReward program(List<String> command, String digest, Consumer<String> warnings) {
+        return program(command, List.of(), digest, warnings);
+    }
+
+    /** Wraps a reward program that prints named rewards, or one number if there are no weights. */
+    public static ExampleReward program(
+            List<String> command, List<FeedbackSpec.Weight> weights, String digest, Consumer<String> warnings) {
         return new Program(
                 String.join(" ", command),
-                digest,
-                new RewardProgram(command, ScoringProgram.DEFAULT_TIMEOUT, false),
+                digest
+                        + weights.stream()
+                                .map(weight -> " " + weight.name() + "=" + weight.factor())
+                                .collect(Collectors.joining()),
+                new RewardProgram(command, weights, ScoringProgram.DEFAULT_TIMEOUT, false),
                 warnings);
     }
 
@@ -71,7 +82,8 @@ public final class EvalRewards {
         public double score(ObjectNode row, Response response) {
             RewardRow fields = RewardRow.current(row);
             return program.reward(
-                    fields.line(fields.prompt().orElse(""), response.text(), response.isCutOff()), () -> {});
+                            fields.line(fields.prompt().orElse(""), response.text(), response.isCutOff()), () -> {})
+                    .total();
         }
 
         @Override

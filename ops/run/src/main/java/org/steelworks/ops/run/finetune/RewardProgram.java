@@ -8,6 +8,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.reward.ScoringProgram;
+import org.steelworks.core.spec.FeedbackSpec;
 import org.steelworks.data.finetune.row.InputReport;
 
 /**
@@ -18,10 +19,12 @@ final class RewardProgram implements AutoCloseable {
     private static final int MAX_ATTEMPTS = 3;
 
     private final List<String> command;
+    private final List<FeedbackSpec.Weight> weights;
     private final ScoringProgram program;
 
-    /** The parameters are those of {@link ScoringProgram}. */
-    RewardProgram(List<String> command, Duration timeout, boolean confined) {
+    /** The other parameters are those of {@link ScoringProgram}. */
+    RewardProgram(List<String> command, List<FeedbackSpec.Weight> weights, Duration timeout, boolean confined) {
+        this.weights = weights;
         this.command = command;
         this.program = new ScoringProgram(command, timeout, confined, ScoringProgram.Mode.CONFIRMED);
     }
@@ -32,11 +35,13 @@ final class RewardProgram implements AutoCloseable {
      * @param heartbeat called periodically while waiting
      * @throws RewardFailed after stray output, or after three failed attempts; the message describes the last
      */
-    double reward(String line, Runnable heartbeat) {
+    RewardReply.Reward reward(RewardLine input, Runnable heartbeat) {
+        String line = input.text();
         String failure = "";
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+            heartbeat.run();
             try {
-                return program.score(line, heartbeat);
+                return program.ask(line, new RewardReply(input.id(), weights), heartbeat);
             } catch (ScoringProgram.StrayOutput e) {
                 throw failed("failed: " + e.getMessage(), "; the last line was: " + ChildProcess.truncate(line));
             } catch (IOException e) {
@@ -59,7 +64,8 @@ final class RewardProgram implements AutoCloseable {
 
     private RewardFailed failed(String problem, String input) {
         return new RewardFailed(InputReport.escapeControlCharacters("the reward program " + command + " " + problem
-                + ". It gets one line of JSON on standard input and has to print one number for it" + input));
+                + ". It gets one line of JSON on standard input and has to print " + RewardReply.expected(weights)
+                + input));
     }
 
     /** Returns what the user must know about the rewards so far, or an empty reason. */

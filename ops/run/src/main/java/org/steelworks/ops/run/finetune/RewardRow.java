@@ -1,9 +1,10 @@
 package org.steelworks.ops.run.finetune;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
@@ -18,10 +19,6 @@ import org.steelworks.eval.task.reward.AnswerKey;
 
 /** Reads the fields that rewards need from a prompt's row: {@code answer}, or the columns of Steel-LLM's datasets. */
 record RewardRow(ObjectNode fields) {
-    /** Plain ASCII, so that a program reads the same whatever encoding it expects. */
-    private static final JsonMapper JSON =
-            JsonMapper.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
-
     private static final List<String> OPTIONS = List.of("choice_list", "options", "choices");
 
     /**
@@ -131,8 +128,28 @@ record RewardRow(ObjectNode fields) {
         return Optional.of(fields.path("prompt")).filter(JsonNode::isTextual).map(JsonNode::asText);
     }
 
-    /** Builds a reward program's input line: all fields of the row, plus the prompt, completion and answer. */
-    String line(String prompt, String completion, boolean isCutOff) {
+    /** Builds a reward program's input for a single answer. A row's own {@code messages} keeps its value. */
+    RewardLine line(String prompt, String completion, boolean isCutOff) {
+        ObjectNode line = input(prompt, completion, isCutOff);
+        if (!hasCurrentScoring()) {
+            return RewardLine.withoutId(line);
+        }
+        ProgramInput.add(
+                line,
+                line.has(ProgramInput.MESSAGES) ? ProgramInput.CONVERSATION : ProgramInput.MESSAGES,
+                RowMessages.with(RowMessages.of(fields, prompt), "assistant", completion));
+        return RewardLine.withId(line);
+    }
+
+    /** Builds a reward program's input for an episode. */
+    RewardLine line(String prompt, String completion, boolean isCutOff, ArrayNode messages) {
+        ObjectNode line = current(fields).input(prompt, completion, isCutOff);
+        ProgramInput.add(line, ProgramInput.MESSAGES, messages);
+        return RewardLine.withId(line);
+    }
+
+    /** Returns all fields of the row, plus the prompt, completion and answer. */
+    private ObjectNode input(String prompt, String completion, boolean isCutOff) {
         ObjectNode line = fields.deepCopy();
         line.put(ProgramInput.PROMPT, prompt).put(ProgramInput.COMPLETION, completion);
         if (hasCurrentScoring()) {
@@ -141,10 +158,6 @@ record RewardRow(ObjectNode fields) {
         } else {
             line.set(ProgramInput.ANSWER, answer());
         }
-        try {
-            return JSON.writeValueAsString(line);
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("a row cannot be written", e);
-        }
+        return line;
     }
 }

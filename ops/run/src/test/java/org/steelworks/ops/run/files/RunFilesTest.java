@@ -136,7 +136,7 @@ class RunFilesTest {
                 64,
                 new RunFolder.Retention(2, 0, 0),
                 fencingToken,
-                new RunTraits(RunKind.PRETRAIN, 1, 0, false, false, List.of(), teacher != null),
+                new RunTraits(RunKind.PRETRAIN, 1, 0, false, false, List.of(), teacher != null, false, List.of()),
                 null,
                 OptimizerName.ADAMW,
                 teacher);

@@ -190,10 +190,10 @@ class CompletionScorerTest {
         score(settings, "q", ReferenceAnswerCheck.of(settings).toStoredForm(row).toString(), "a", false);
         score(settings, "q", row.toString(), "a", false);
 
-        assertThat(Files.readAllLines(received))
-                .containsExactly(
-                        "{\"prompt\":\"q\",\"answer\":[\"a\",2],\"completion\":\"a\",\"cut_off\":true}",
-                        "{\"prompt\":\"q\",\"answer\":null,\"completion\":\"a\"}");
+        List<String> lines = Files.readAllLines(received);
+        assertThat(lines.get(0))
+                .startsWith("{\"prompt\":\"q\",\"answer\":[\"a\",2],\"completion\":\"a\",\"cut_off\":true,");
+        assertThat(lines.get(1)).isEqualTo("{\"prompt\":\"q\",\"answer\":null,\"completion\":\"a\"}");
     }
 
     @Test

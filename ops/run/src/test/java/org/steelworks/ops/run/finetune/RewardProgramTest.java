@@ -36,7 +36,7 @@ class RewardProgramTest {
     private RewardProgram program(String script, Duration timeout) throws IOException {
         Path file = dir.resolve("reward.sh");
         Files.writeString(file, script.replace("LOG", dir.resolve("starts").toString()));
-        return new RewardProgram(List.of("sh", file.toString()), timeout, false);
+        return new RewardProgram(List.of("sh", file.toString()), List.of(), timeout, false);
     }
 
     @Test
@@ -48,10 +48,14 @@ class RewardProgramTest {
                 read line; sleep 1.8; echo 2
                 """;
         try (RewardProgram program = program(script, SHORT_TIMEOUT)) {
-            assertThat(program.reward("a", RewardProgramTest::noOp)).isEqualTo(1);
-            assertThat(program.reward("b", RewardProgramTest::noOp)).isEqualTo(2);
+            assertThat(reward(program, "a", RewardProgramTest::noOp)).isEqualTo(1);
+            assertThat(reward(program, "b", RewardProgramTest::noOp)).isEqualTo(2);
         }
         assertThat(startCount()).isEqualTo(1);
+    }
+
+    private static double reward(RewardProgram program, String line, Runnable heartbeat) {
+        return program.reward(new RewardLine(line, ""), heartbeat).total();
     }
 
     private long startCount() throws IOException {
@@ -61,8 +65,8 @@ class RewardProgramTest {
     @Test
     void shouldReuseAPersistentProgram() throws IOException {
         try (RewardProgram program = program("echo start >> LOG\nwhile read line; do echo ${#line}; done")) {
-            assertThat(program.reward("abc", RewardProgramTest::noOp)).isEqualTo(3);
-            assertThat(program.reward("abcde", RewardProgramTest::noOp)).isEqualTo(5);
+            assertThat(reward(program, "abc", RewardProgramTest::noOp)).isEqualTo(3);
+            assertThat(reward(program, "abcde", RewardProgramTest::noOp)).isEqualTo(5);
         }
         assertThat(startCount()).isEqualTo(1);
     }
@@ -70,8 +74,8 @@ class RewardProgramTest {
     @Test
     void shouldRestartAOneShotProgram() throws IOException {
         try (RewardProgram program = program("echo start >> LOG\nread line; echo 0.5")) {
-            assertThat(program.reward("a", RewardProgramTest::noOp)).isEqualTo(0.5);
-            assertThat(program.reward("b", RewardProgramTest::noOp)).isEqualTo(0.5);
+            assertThat(reward(program, "a", RewardProgramTest::noOp)).isEqualTo(0.5);
+            assertThat(reward(program, "b", RewardProgramTest::noOp)).isEqualTo(0.5);
         }
         assertThat(startCount()).isEqualTo(2);
     }
@@ -79,8 +83,8 @@ class RewardProgramTest {
     @Test
     void shouldCloseStdinForAProgramThatReadsToEof() throws IOException {
         try (RewardProgram program = program("wc -c", SHORT_TIMEOUT)) {
-            assertThat(program.reward("abc", RewardProgramTest::noOp)).isEqualTo(4);
-            assertThat(program.reward("abcde", RewardProgramTest::noOp)).isEqualTo(6);
+            assertThat(reward(program, "abc", RewardProgramTest::noOp)).isEqualTo(4);
+            assertThat(reward(program, "abcde", RewardProgramTest::noOp)).isEqualTo(6);
         }
     }
 
@@ -95,7 +99,7 @@ class RewardProgramTest {
             })
     void shouldFailAfterThreeAttemptsAndQuoteTheOutput(String script, String message) throws IOException {
         try (RewardProgram program = program("echo start >> LOG\n" + script, SHORT_TIMEOUT)) {
-            assertThatThrownBy(() -> program.reward("{\"answer\": 7}", RewardProgramTest::noOp))
+            assertThatThrownBy(() -> reward(program, "{\"answer\": 7}", RewardProgramTest::noOp))
                     .isInstanceOf(RewardFailed.class)
                     .hasMessageContaining("failed 3 times")
                     .hasMessageContaining(message)
@@ -118,7 +122,7 @@ class RewardProgramTest {
             })
     void shouldReturnNoRewardForALineWithStrayOutput(String script) throws IOException {
         try (RewardProgram program = program("echo start >> LOG\n" + script)) {
-            assertThatThrownBy(() -> program.reward("a", RewardProgramTest::noOp))
+            assertThatThrownBy(() -> reward(program, "a", RewardProgramTest::noOp))
                     .isInstanceOf(RewardFailed.class)
                     .hasMessageContainingAll("more than one line", "'42'", "standard error");
         }
@@ -137,8 +141,8 @@ class RewardProgramTest {
                 read line
                 """;
         try (RewardProgram program = program(script)) {
-            assertThat(program.reward("a", RewardProgramTest::noOp)).isEqualTo(1);
-            assertThatThrownBy(() -> program.reward("b", RewardProgramTest::noOp))
+            assertThat(reward(program, "a", RewardProgramTest::noOp)).isEqualTo(1);
+            assertThatThrownBy(() -> reward(program, "b", RewardProgramTest::noOp))
                     .hasMessageContaining("'42', and then '2'");
         }
     }
@@ -146,7 +150,7 @@ class RewardProgramTest {
     @Test
     void shouldFailForAFloodOfBlankLines() throws IOException {
         try (RewardProgram program = program("read line; echo 1; yes ''")) {
-            assertThatThrownBy(() -> program.reward("a", RewardProgramTest::noOp))
+            assertThatThrownBy(() -> reward(program, "a", RewardProgramTest::noOp))
                     .hasMessageContaining("more than one line");
         }
     }
@@ -155,8 +159,8 @@ class RewardProgramTest {
     void shouldNotTakeTheOutputOfCodeThatCrashesTheProgram() throws IOException {
         try (RewardProgram program =
                 program("while read line; do [ $line = bad ] && echo 42 && exit 9; echo 1; done")) {
-            assertThat(program.reward("a", RewardProgramTest::noOp)).isEqualTo(1);
-            assertThatThrownBy(() -> program.reward("bad", RewardProgramTest::noOp))
+            assertThat(reward(program, "a", RewardProgramTest::noOp)).isEqualTo(1);
+            assertThatThrownBy(() -> reward(program, "bad", RewardProgramTest::noOp))
                     .hasMessageContaining("it printed '42' and crashed, exit code 9");
         }
     }
@@ -164,7 +168,7 @@ class RewardProgramTest {
     @Test
     void shouldNotTakeTheOutputOfCodeThatReadsTheInputOfTheProgram() throws IOException {
         try (RewardProgram program = program("while read line; do sh -c 'echo 42; read more'; echo 1; done")) {
-            assertThatThrownBy(() -> program.reward("a", RewardProgramTest::noOp))
+            assertThatThrownBy(() -> reward(program, "a", RewardProgramTest::noOp))
                     .hasMessageContainingAll("'42'", "reads its standard input", "/dev/null");
         }
     }
@@ -206,7 +210,7 @@ class RewardProgramTest {
                                 JavaProgram.class.getName());
         try (RewardProgram program = program(definitions + launcher)) {
             assertThat(List.of("a", "ab", "abc"))
-                    .map(line -> program.reward(line, RewardProgramTest::noOp))
+                    .map(line -> reward(program, line, RewardProgramTest::noOp))
                     .containsExactly(1.0, 2.0, 3.0);
             assertThat(program.warning().is(ReasonCode.REWARD_UNCONFIRMED)).isEqualTo(!isConfirmed);
             program.finish(RewardProgramTest::noOp);
@@ -219,8 +223,8 @@ class RewardProgramTest {
     void shouldAwaitASlowSecondLineOfAProgramThatWasSeenToFinish() throws IOException {
         String script = "cat | while read line; do [ $line = bad ] && echo 42 && sleep 3.5; echo 1; done";
         try (RewardProgram program = program(script)) {
-            assertThat(program.reward("a", RewardProgramTest::noOp)).isEqualTo(1);
-            assertThatThrownBy(() -> program.reward("bad", RewardProgramTest::noOp))
+            assertThat(reward(program, "a", RewardProgramTest::noOp)).isEqualTo(1);
+            assertThatThrownBy(() -> reward(program, "bad", RewardProgramTest::noOp))
                     .hasMessageContaining("'42', and then '1'");
         }
     }
@@ -229,9 +233,9 @@ class RewardProgramTest {
     void shouldDoubtEarlierRewardsAfterStrayOutputOfAnUnconfirmedProgram() throws IOException {
         String script = "sleep 100 & cat | while read line; do echo 1; [ $line = a ] || echo 42; done";
         try (RewardProgram program = program(script, SHORT_TIMEOUT)) {
-            assertThat(program.reward("a", RewardProgramTest::noOp)).isEqualTo(1);
+            assertThat(reward(program, "a", RewardProgramTest::noOp)).isEqualTo(1);
             assertThatThrownBy(() -> {
-                        program.reward("b", RewardProgramTest::noOp);
+                        reward(program, "b", RewardProgramTest::noOp);
                         program.finish(RewardProgramTest::noOp);
                     })
                     .hasMessageContainingAll("'42'", "the latest rewards may be wrong");
@@ -243,8 +247,8 @@ class RewardProgramTest {
             strings = {"while true; do read line; echo ${#line}; done", "line=$(cat); echo ${#line}; exec sleep 100"})
     void shouldAcceptAProgramThatIgnoresTheEndOfItsInput(String script) throws IOException {
         try (RewardProgram program = program(script, SHORT_TIMEOUT)) {
-            assertThat(program.reward("a", RewardProgramTest::noOp)).isEqualTo(1);
-            assertThat(program.reward("ab", RewardProgramTest::noOp)).isEqualTo(2);
+            assertThat(reward(program, "a", RewardProgramTest::noOp)).isEqualTo(1);
+            assertThat(reward(program, "ab", RewardProgramTest::noOp)).isEqualTo(2);
             program.finish(RewardProgramTest::noOp);
         }
     }
@@ -252,10 +256,10 @@ class RewardProgramTest {
     @Test
     void shouldAcceptASummaryButNoNumberAtTheEnd() throws IOException {
         try (RewardProgram program = program("while read line; do echo 1; last=$line; done; echo $last; exit 1")) {
-            program.reward("2 rows done", RewardProgramTest::noOp);
+            reward(program, "2 rows done", RewardProgramTest::noOp);
             program.finish(RewardProgramTest::noOp);
 
-            program.reward("0.5", RewardProgramTest::noOp);
+            reward(program, "0.5", RewardProgramTest::noOp);
             assertThatThrownBy(() -> program.finish(RewardProgramTest::noOp))
                     .isInstanceOf(RewardFailed.class)
                     .hasMessageContaining("'0.5' at the end of its input");
@@ -264,8 +268,8 @@ class RewardProgramTest {
 
     @Test
     void shouldReportAMissingProgram() {
-        try (RewardProgram program = new RewardProgram(List.of("/no/such/program"), SHORT_TIMEOUT, false)) {
-            assertThatThrownBy(() -> program.reward("a", RewardProgramTest::noOp))
+        try (RewardProgram program = new RewardProgram(List.of("/no/such/program"), List.of(), SHORT_TIMEOUT, false)) {
+            assertThatThrownBy(() -> reward(program, "a", RewardProgramTest::noOp))
                     .hasMessageContaining("cannot be started");
         }
     }
@@ -273,12 +277,12 @@ class RewardProgramTest {
     @Test
     void shouldDiscardTheReplyToACancelledRequest() throws IOException {
         try (RewardProgram program = program("while read line; do [ $line = slow ] && sleep 2; echo ${#line}; done")) {
-            assertThat(program.reward("a", RewardProgramTest::noOp)).isEqualTo(1);
-            assertThatThrownBy(() -> program.reward("slow", () -> {
+            assertThat(reward(program, "a", RewardProgramTest::noOp)).isEqualTo(1);
+            assertThatThrownBy(() -> reward(program, "slow", () -> {
                         throw new IllegalStateException("given up");
                     }))
                     .hasMessage("given up");
-            assertThat(program.reward("ab", RewardProgramTest::noOp)).isEqualTo(2);
+            assertThat(reward(program, "ab", RewardProgramTest::noOp)).isEqualTo(2);
         }
     }
 
@@ -286,10 +290,11 @@ class RewardProgramTest {
     @Test
     void shouldHideTheHubTokenFileFromAConfinedProgram() {
         List<String> command = List.of("sh", "-c", "[ \"$HF_TOKEN_PATH\" = /dev/null ]; echo $?");
-        try (RewardProgram confined = new RewardProgram(command, ScoringProgram.DEFAULT_TIMEOUT, true);
-                RewardProgram unconfined = new RewardProgram(command, ScoringProgram.DEFAULT_TIMEOUT, false)) {
-            assertThat(confined.reward("{}", () -> {})).isZero();
-            assertThat(unconfined.reward("{}", () -> {})).isEqualTo(1);
+        try (RewardProgram confined = new RewardProgram(command, List.of(), ScoringProgram.DEFAULT_TIMEOUT, true);
+                RewardProgram unconfined =
+                        new RewardProgram(command, List.of(), ScoringProgram.DEFAULT_TIMEOUT, false)) {
+            assertThat(reward(confined, "{}", () -> {})).isZero();
+            assertThat(reward(unconfined, "{}", () -> {})).isEqualTo(1);
         }
     }
 }
