@@ -42,6 +42,7 @@ import org.steelworks.text.tokens.Tokenizer;
 public final class CompletionScorer implements RewardFunction {
     private final Path folder;
     private final boolean includesPrompt;
+ private final boolean hasEarlierInput;
     private final List<Integer> listedEnds;
     /** Null if a program or an environment computes the rewards. */
     private final RewardRule rule;
@@ -62,6 +63,7 @@ public final class CompletionScorer implements RewardFunction {
         this.settings = settings;
         this.folder = folder;
         this.includesPrompt = settings.seesAll();
+ this.hasEarlierInput = settings.feedback().hasEarlierInput();
         this.listedEnds = settings.listedEnds();
         boolean usesProgram = !settings.command().isEmpty();
         this.rule = usesProgram || settings.reward().isEmpty() ? null : RewardRule.named(settings.reward());
@@ -121,7 +123,9 @@ public final class CompletionScorer implements RewardFunction {
             String prompt = prompt(group.prompt(), group.row());
             for (Answer answer : group.answers()) {
                 String text = text(row, answer);
-                all.add(new Unscored(row.line(prompt, text, !answer.hasStopToken()), text, !answer.hasStopToken()));
+                boolean isCutOff = !answer.hasStopToken();
+ RewardLine line = hasEarlierInput || !row.hasCurrentScoring() ? row.earlierLine(prompt, text, isCutOff) : row.line(prompt, text, isCutOff);
+ all.add(new Unscored(line, text, isCutOff));
             }
         }
         Iterator<ScoredAnswer> scores = scoreWithProgram(all, heartbeat).iterator();

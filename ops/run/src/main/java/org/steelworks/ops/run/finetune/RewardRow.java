@@ -131,14 +131,17 @@ record RewardRow(ObjectNode fields) {
     /** Builds a reward program's input for a single answer. A row's own {@code messages} keeps its value. */
     RewardLine line(String prompt, String completion, boolean isCutOff) {
         ObjectNode line = input(prompt, completion, isCutOff);
-        if (!hasCurrentScoring()) {
-            return RewardLine.withoutId(line);
-        }
+        
         ProgramInput.add(
                 line,
                 line.has(ProgramInput.MESSAGES) ? ProgramInput.CONVERSATION : ProgramInput.MESSAGES,
                 RowMessages.with(RowMessages.of(fields, prompt), "assistant", completion));
         return RewardLine.withId(line);
+    }
+
+    /** Builds the input of earlier releases, which has no id and no conversation. */
+    RewardLine earlierLine(String prompt, String completion, boolean isCutOff) {
+        return RewardLine.withoutId(input(prompt, completion, isCutOff));
     }
 
     /** Builds a reward program's input for an episode. */

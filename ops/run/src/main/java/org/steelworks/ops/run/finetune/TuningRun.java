@@ -1,5 +1,6 @@
 package org.steelworks.ops.run.finetune;
 
+import org.steelworks.core.spec.ObjectiveSpec;
 import static org.steelworks.core.json.Mappers.JSON;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -63,6 +64,7 @@ public final class TuningRun {
      * @param listedEnds additional tokens that end a GRPO completion; a run stored without them resumes without them
      * @param stopIds the tokens that end an answer which the student of a teacher samples
      * @param answerEnds the result of {@link StudentEnds#of}; a run stored without them learns its teacher's end tokens
+     * @param sendsIds whether a reward program gets ids and conversations; a run stored without it resumes without them
      */
     private record Preparation(
             String start,
@@ -71,8 +73,8 @@ public final class TuningRun {
             Arithmetic arithmetic,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> listedEnds,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> stopIds,
-            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> answerEnds) {
-        Preparation {
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> answerEnds, @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean sendsIds) {
+ Preparation {
             answerEnds = answerEnds == null ? List.of() : answerEnds;
             stopIds = stopIds == null ? List.of() : stopIds;
             listedEnds = listedEnds == null ? List.of() : listedEnds;
@@ -160,10 +162,10 @@ public final class TuningRun {
                         preparation.arithmetic(),
                         preparation.listedEnds(),
                         preparation.stopIds(),
-                        preparation.answerEnds()));
-    }
+                        preparation.answerEnds(), preparation.sendsIds()));
+ }
 
-    private static void write(Path dir, Preparation preparation) throws IOException {
+ private static void write(Path dir, Preparation preparation) throws IOException {
         new AtomicPublish(new DirectoryStore(dir))
                 .file(FOLDER, FILE, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(preparation));
     }
@@ -274,8 +276,7 @@ public final class TuningRun {
                         extraEosIds,
                         stopIds,
                         spec.traits().hasTeacher()
-                                ? StudentEnds.of(spec.withInit(initialWeights.toString()), conventions)
-                                : List.of()));
+                                ? StudentEnds.of(spec.withInit(initialWeights.toString()), conventions) : List.of(), spec.kind().hasRewards()));
         Disk.delete(dir.resolve(REFERENCE_STEP));
         Disk.delete(dir.resolve(ReferencePass.FOLDER));
     }
@@ -306,6 +307,16 @@ public final class TuningRun {
         }
     }
 
+    private static RunSpec.Training withProgramInput(RunSpec.Training spec, Preparation preparation) {
+        if (preparation.sendsIds() || !spec.traits().runsRewardProgram()) {
+            return spec;
+        }
+        ObjectiveSpec.Grpo grpo = spec.objective().grpo();
+        return spec.withTraining(
+                spec.train(),
+                new ObjectiveSpec(spec.objective().sampleLength(), grpo.withFeedback(grpo.feedback().ofEarlierRun())));
+    }
+
     private static RunSpec.Training withRows(RunSpec.Training spec, Path folder, Preparation preparation) {
         DataSpec data = new DataSpec(
                 sources(folder, preparation.rows().train()),
@@ -313,7 +324,7 @@ public final class TuningRun {
                 spec.data().sequenceLength(),
                 spec.data().order());
         long steps = steps(spec.train(), spec.examples(), preparation.rows().samples());
-        return spec.withExtraEosTokenIds(preparation.listedEnds())
+        return withProgramInput(spec, preparation).withExtraEosTokenIds(preparation.listedEnds())
                 .mapDistill(
                         distill -> distill.withStopIds(preparation.stopIds()).withAnswerEnds(preparation.answerEnds()))
                 .withEncodedData(
