@@ -21,6 +21,13 @@ public final class ObjectiveMetrics {
         return AnswerDigest.of(sums.subList(first, first + AnswerDigest.WORDS));
     }
 
+    /** Returns the number of a GRPO leaf's sums. Unused ones are left out, because all leaves share one frame. */
+    public static int grpoSums(RunTraits run) {
+        return run.hasEnvironment() || !run.rewardNames().isEmpty()
+                ? GrpoLoss.Metric.values().length + run.rewardNames().size()
+                : GrpoLoss.Metric.TURNS.ordinal();
+    }
+
     /**
      * Returns the metrics by name, in logging order.
      *

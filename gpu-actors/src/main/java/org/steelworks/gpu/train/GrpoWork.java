@@ -24,6 +24,7 @@ import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.Advantages;
 import org.steelworks.gpu.objective.GrpoLoss;
 import org.steelworks.gpu.objective.GrpoLoss.Metric;
+import org.steelworks.gpu.objective.ObjectiveMetrics;
 
 /**
  * Computes GRPO micro-batches: takes a group of episodes for each prompt, and backpropagates their loss. Only the tokens
@@ -212,9 +213,7 @@ record GrpoWork(
 
     /** Completes the loss's metrics with those of the episodes, and appends the sums of the named rewards. */
     private double[] withGroupMetrics(double[] ofLoss, long sampleIndex, List<Episode> group) {
-        double[] metrics = Arrays.copyOf(
-                ofLoss,
-                ofLoss.length + setup.objective().grpo().feedback().weights().size());
+        double[] metrics = Arrays.copyOf(ofLoss, ObjectiveMetrics.grpoSums(setup.traits()));
         double[] rewards = rewards(group);
         double mean = Arrays.stream(rewards).average().orElse(0);
         double sumSquaredDeviations = Arrays.stream(rewards)

@@ -1,8 +1,8 @@
 package org.steelworks.core.recipe;
 
-import org.steelworks.core.spec.FeedbackSpec;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.FeedbackSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunKind;
 
@@ -53,7 +53,7 @@ final class TrainingLimits {
                 ? values.getLong("grpo.prompt_tokens") + values.getLong("grpo.new_tokens")
                 : values.getLong("data.sequence_length");
         int maxLeaves = kind.hasRewards() && hasFeedbackMetrics(values) ? MAX_FEEDBACK_LEAVES : MAX_LEAVES;
- if (globalBatch > MAX_GLOBAL_BATCH) {
+        if (globalBatch > MAX_GLOBAL_BATCH) {
             values.addContradiction(
                     GLOBAL_BATCH_KEY,
                     "the value " + globalBatch + " is above the limit of " + MAX_GLOBAL_BATCH,

@@ -12,7 +12,8 @@ import java.util.List;
  * @param hasEarlierInput whether the program gets the lines of an earlier release, without an id and the conversation.
  *     It is no part of the recipe or its digest
  */
-public record FeedbackSpec(boolean recorded, int copies, List<Weight> weights, EnvironmentSpec environment, boolean hasEarlierInput) {
+public record FeedbackSpec(
+        boolean recorded, int copies, List<Weight> weights, EnvironmentSpec environment, boolean hasEarlierInput) {
     /** One answer for each prompt, and one deterministic reward. */
     public static final FeedbackSpec PLAIN = new FeedbackSpec(false, 1, List.of(), null);
 

@@ -91,6 +91,20 @@ class FeedbackKeysTest {
     }
 
     @Test
+    void shouldLimitTheLeavesOnlyWithAnEnvironmentOrWeights() {
+        String leaf = "train.micro_batch=1";
+
+        assertThat(read(leaf, "train.global_batch=1772").training().train().leaves())
+                .isEqualTo(1772);
+        assertThat(read(leaf, "train.global_batch=1771", URL).training().train().leaves())
+                .isEqualTo(1771);
+        for (String key : List.of(URL, "grpo.reward.weights={a: 1}")) {
+            assertThatThrownBy(() -> read(leaf, "train.global_batch=1772", PROGRAM, key))
+                    .hasMessageContaining("the limit is 1771 with an environment or named rewards");
+        }
+    }
+
+    @Test
     void shouldAllowSixteenWeights() {
         IntFunction<String> weights = count -> IntStream.range(0, count)
                 .mapToObj(i -> "w" + i + ": 1")

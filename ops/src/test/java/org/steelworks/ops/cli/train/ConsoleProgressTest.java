@@ -41,6 +41,27 @@ class ConsoleProgressTest {
     }
 
     @Test
+    void shouldShowEpisodesAndNamedRewards() {
+        StringWriter output = new StringWriter();
+        PrintWriter writer = new PrintWriter(output);
+        AtomicLong nowNs = new AtomicLong();
+        Streams streams = new Streams(InputStream.nullInputStream(), writer, writer, false);
+        ConsoleProgress progress = new ConsoleProgress(new StatusLine(streams, false, nowNs::get), "");
+        progress.state(job(JobState.RUNNING, 12));
+        nowNs.set(60_000_000_000L);
+
+        progress.step(JsonNodeFactory.instance
+                .objectNode()
+                .put("step", 1)
+                .put("reward", 1)
+                .put("turns", 2.5)
+                .put("tool_calls", 1.5)
+                .put("rewards_style", 0.25));
+
+        assertThat(output.toString()).contains("turns 2.5  calls 1.5  style 0.25");
+    }
+
+    @Test
     void shouldCountOneWorkerInTheSingular() {
         StringWriter output = new StringWriter();
         PrintWriter writer = new PrintWriter(output);

@@ -43,6 +43,13 @@ class LanguageTest {
     }
 
     @Test
+    void shouldLabelNamedRewardsAndTheMetricsOfEpisodes() {
+        assertThat(new Words(Language.EN).metric("rewards_std")).isEqualTo("Reward: std");
+        assertThat(new Words(Language.ZH).metric("rewards_std")).isEqualTo("奖励：std");
+        assertThat(Language.EN.keys()).contains("metric.turns", "metric.tool_calls", "metric.tool_errors");
+    }
+
+    @Test
     void shouldTranslateEveryRunEvent() {
         for (RunNotice.Type type : RunNotice.Type.values()) {
             assertThat(Language.EN.keys()).contains("event." + type.name().toLowerCase(Locale.ROOT));

@@ -42,7 +42,7 @@ import org.steelworks.text.tokens.Tokenizer;
 public final class CompletionScorer implements RewardFunction {
     private final Path folder;
     private final boolean includesPrompt;
- private final boolean hasEarlierInput;
+    private final boolean hasEarlierInput;
     private final List<Integer> listedEnds;
     /** Null if a program or an environment computes the rewards. */
     private final RewardRule rule;
@@ -63,7 +63,7 @@ public final class CompletionScorer implements RewardFunction {
         this.settings = settings;
         this.folder = folder;
         this.includesPrompt = settings.seesAll();
- this.hasEarlierInput = settings.feedback().hasEarlierInput();
+        this.hasEarlierInput = settings.feedback().hasEarlierInput();
         this.listedEnds = settings.listedEnds();
         boolean usesProgram = !settings.command().isEmpty();
         this.rule = usesProgram || settings.reward().isEmpty() ? null : RewardRule.named(settings.reward());
@@ -124,8 +124,10 @@ public final class CompletionScorer implements RewardFunction {
             for (Answer answer : group.answers()) {
                 String text = text(row, answer);
                 boolean isCutOff = !answer.hasStopToken();
- RewardLine line = hasEarlierInput || !row.hasCurrentScoring() ? row.earlierLine(prompt, text, isCutOff) : row.line(prompt, text, isCutOff);
- all.add(new Unscored(line, text, isCutOff));
+                RewardLine line = hasEarlierInput || !row.hasCurrentScoring()
+                        ? row.earlierLine(prompt, text, isCutOff)
+                        : row.line(prompt, text, isCutOff);
+                all.add(new Unscored(line, text, isCutOff));
             }
         }
         Iterator<ScoredAnswer> scores = scoreWithProgram(all, heartbeat).iterator();

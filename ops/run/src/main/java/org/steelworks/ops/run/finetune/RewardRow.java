@@ -131,7 +131,7 @@ record RewardRow(ObjectNode fields) {
     /** Builds a reward program's input for a single answer. A row's own {@code messages} keeps its value. */
     RewardLine line(String prompt, String completion, boolean isCutOff) {
         ObjectNode line = input(prompt, completion, isCutOff);
-        
+
         ProgramInput.add(
                 line,
                 line.has(ProgramInput.MESSAGES) ? ProgramInput.CONVERSATION : ProgramInput.MESSAGES,
@@ -153,7 +153,7 @@ record RewardRow(ObjectNode fields) {
 
     /** Returns all fields of the row, plus the prompt, completion and answer. */
     private ObjectNode input(String prompt, String completion, boolean isCutOff) {
-        ObjectNode line = fields.deepCopy();
+        ObjectNode line = fields.deepCopy().without(EpisodeRow.FIELD);
         line.put(ProgramInput.PROMPT, prompt).put(ProgramInput.COMPLETION, completion);
         if (hasCurrentScoring()) {
             line.set(ProgramInput.ANSWER, fields.get(ProgramInput.ANSWER));

@@ -1,7 +1,6 @@
 package org.steelworks.ops.run.finetune;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +13,7 @@ import org.steelworks.data.finetune.row.FieldMap;
 import org.steelworks.data.finetune.row.ProgramInput;
 import org.steelworks.data.finetune.row.RowValue;
 import org.steelworks.text.chat.InvalidConversation;
-import org.steelworks.text.chat.ParsedConversation;
+import org.steelworks.text.chat.MessageJson;
 
 /** Reads a prompt's messages from its stored row, which keeps the original columns. */
 final class RowMessages {
@@ -38,7 +37,7 @@ final class RowMessages {
                 .filter(example ->
                         prompt.equals(example.fields().path(ProgramInput.PROMPT).textValue()))
                 .findFirst()
-                .map(example -> toJson(example.conversation()))
+                .map(example -> MessageJson.write(example.conversation().messages()))
                 .orElseGet(() -> with(stored.arrayNode(), "user", prompt));
     }
 
@@ -55,11 +54,5 @@ final class RowMessages {
         } catch (InvalidConversation e) {
             return Optional.empty();
         }
-    }
-
-    private static ArrayNode toJson(ParsedConversation conversation) {
-        ObjectNode json = JsonNodeFactory.instance.objectNode();
-        SampledAnswers.putConversation(conversation, json);
-        return json.withArrayProperty(ProgramInput.MESSAGES);
     }
 }

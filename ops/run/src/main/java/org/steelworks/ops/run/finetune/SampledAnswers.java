@@ -85,7 +85,7 @@ public final class SampledAnswers {
         return line;
     }
 
-    static void putConversation(ParsedConversation conversation, ObjectNode line) {
+    private static void putConversation(ParsedConversation conversation, ObjectNode line) {
         ArrayNode messages = line.putArray(MESSAGES);
         for (ChatMessage message : conversation.messages()) {
             ObjectNode json = addMessage(messages, message.role(), message.content());

@@ -1,6 +1,5 @@
 package org.steelworks.ops.run.finetune;
 
-import org.steelworks.core.spec.ObjectiveSpec;
 import static org.steelworks.core.json.Mappers.JSON;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -25,6 +24,7 @@ import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.finetune.example.ExampleCounts;
@@ -73,8 +73,9 @@ public final class TuningRun {
             Arithmetic arithmetic,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> listedEnds,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> stopIds,
-            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> answerEnds, @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean sendsIds) {
- Preparation {
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> answerEnds,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean sendsIds) {
+        Preparation {
             answerEnds = answerEnds == null ? List.of() : answerEnds;
             stopIds = stopIds == null ? List.of() : stopIds;
             listedEnds = listedEnds == null ? List.of() : listedEnds;
@@ -162,10 +163,11 @@ public final class TuningRun {
                         preparation.arithmetic(),
                         preparation.listedEnds(),
                         preparation.stopIds(),
-                        preparation.answerEnds(), preparation.sendsIds()));
- }
+                        preparation.answerEnds(),
+                        preparation.sendsIds()));
+    }
 
- private static void write(Path dir, Preparation preparation) throws IOException {
+    private static void write(Path dir, Preparation preparation) throws IOException {
         new AtomicPublish(new DirectoryStore(dir))
                 .file(FOLDER, FILE, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(preparation));
     }
@@ -276,7 +278,9 @@ public final class TuningRun {
                         extraEosIds,
                         stopIds,
                         spec.traits().hasTeacher()
-                                ? StudentEnds.of(spec.withInit(initialWeights.toString()), conventions) : List.of(), spec.kind().hasRewards()));
+                                ? StudentEnds.of(spec.withInit(initialWeights.toString()), conventions)
+                                : List.of(),
+                        spec.kind().hasRewards()));
         Disk.delete(dir.resolve(REFERENCE_STEP));
         Disk.delete(dir.resolve(ReferencePass.FOLDER));
     }
@@ -314,7 +318,9 @@ public final class TuningRun {
         ObjectiveSpec.Grpo grpo = spec.objective().grpo();
         return spec.withTraining(
                 spec.train(),
-                new ObjectiveSpec(spec.objective().sampleLength(), grpo.withFeedback(grpo.feedback().ofEarlierRun())));
+                new ObjectiveSpec(
+                        spec.objective().sampleLength(),
+                        grpo.withFeedback(grpo.feedback().ofEarlierRun())));
     }
 
     private static RunSpec.Training withRows(RunSpec.Training spec, Path folder, Preparation preparation) {
@@ -324,7 +330,8 @@ public final class TuningRun {
                 spec.data().sequenceLength(),
                 spec.data().order());
         long steps = steps(spec.train(), spec.examples(), preparation.rows().samples());
-        return withProgramInput(spec, preparation).withExtraEosTokenIds(preparation.listedEnds())
+        return withProgramInput(spec, preparation)
+                .withExtraEosTokenIds(preparation.listedEnds())
                 .mapDistill(
                         distill -> distill.withStopIds(preparation.stopIds()).withAnswerEnds(preparation.answerEnds()))
                 .withEncodedData(

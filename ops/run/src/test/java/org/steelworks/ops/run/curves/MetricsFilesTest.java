@@ -160,6 +160,17 @@ class MetricsFilesTest {
     }
 
     @Test
+    void shouldShowNamedRewardsRightAfterTheReward() {
+        List<StepMetrics> steps =
+                List.of(SampleSteps.of(1, Map.of("reward", 0.5, "kl", 0.1, "rewards_std", 1.0, "turns", 2.0)));
+
+        assertThat(MetricNames.of(steps)).startsWith("reward", "rewards_std", "kl", "turns");
+        assertThat(MetricNames.isMain("rewards_std")).isTrue();
+        assertThat(MetricNames.STANDARD)
+                .allMatch(name -> MetricNames.rewardName(name).isEmpty());
+    }
+
+    @Test
     void shouldLeadWithTheMetricThatAllRunsShare() {
         List<StepMetrics> grpo = List.of(SampleSteps.of(1, Map.of("reward", 0.5)));
         List<StepMetrics> dpo = List.of(SampleSteps.of(1, Map.of("reward_accuracy", 0.5)));
