@@ -42,7 +42,7 @@ import org.steelworks.text.tokens.Tokenizer;
 public final class CompletionScorer implements RewardFunction {
     private final Path folder;
     private final boolean includesPrompt;
-    private final boolean hasEarlierInput;
+
     private final List<Integer> listedEnds;
     /** Null if a program or an environment computes the rewards. */
     private final RewardRule rule;
@@ -63,7 +63,7 @@ public final class CompletionScorer implements RewardFunction {
         this.settings = settings;
         this.folder = folder;
         this.includesPrompt = settings.seesAll();
-        this.hasEarlierInput = settings.feedback().hasEarlierInput();
+
         this.listedEnds = settings.listedEnds();
         boolean usesProgram = !settings.command().isEmpty();
         this.rule = usesProgram || settings.reward().isEmpty() ? null : RewardRule.named(settings.reward());
@@ -124,7 +124,7 @@ public final class CompletionScorer implements RewardFunction {
             for (Answer answer : group.answers()) {
                 String text = text(row, answer);
                 boolean isCutOff = !answer.hasStopToken();
-                RewardLine line = hasEarlierInput || !row.hasCurrentScoring()
+                RewardLine line = settings.feedback().hasEarlierInput() || !row.hasCurrentScoring()
                         ? row.earlierLine(prompt, text, isCutOff)
                         : row.line(prompt, text, isCutOff);
                 all.add(new Unscored(line, text, isCutOff));
@@ -159,21 +159,11 @@ public final class CompletionScorer implements RewardFunction {
                 : tokenizer(row).decode(answer.ids(), true);
     }
 
-    /** Whether the recipe has a reward program. */
-    boolean hasProgram() {
-        return program != null;
-    }
+    /** Returns the program's score for each episode, in order. */
+    List<ScoredAnswer> scoreEpisodes(List<Finished> finished, Runnable heartbeat) {
 
-    /** Returns the program's score for each episode, in order. Without a program, each reward is 0. */
-    List<ScoredAnswer> scoreEpisodes(List<Finished> episodes, Runnable heartbeat) {
-        if (program == null) {
-            RewardReply.Reward none = new RewardReply.Reward(0, List.of());
-            return episodes.stream()
-                    .map(episode -> scored(episode.completion(), none, episode.isCutOff()))
-                    .toList();
-        }
         return scoreWithProgram(
-                episodes.stream()
+                finished.stream()
                         .map(episode -> new Unscored(
                                 RewardRow.of(episode.row())
                                         .line(

@@ -22,6 +22,7 @@ import org.steelworks.core.reward.RewardFunction.ScoredAnswer;
 import org.steelworks.core.reward.RewardFunction.Verdict;
 import org.steelworks.core.spec.FeedbackSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.ops.run.episode.EpisodeJudge;
 import org.steelworks.ops.testkit.TinyModel;
 
 /** Tests the lines that a reward program gets. JSON is written with single quotes here. */
@@ -148,7 +149,7 @@ class RewardInputTest {
                 .toString();
         try (CompletionScorer scorer = scorer(FeedbackSpec.PLAIN, "echo 2")) {
             assertThat(scorer.scoreEpisodes(
-                            List.of(new CompletionScorer.Finished(row, "q", "a", false, messages)), () -> {}))
+                            List.of(new EpisodeJudge.Finished(row, "q", "a", false, messages)), () -> {}))
                     .containsExactly(new ScoredAnswer("a", 2, Verdict.RIGHT));
         }
 
