@@ -1,0 +1,232 @@
+package org.steelworks.ops.cli.finetune;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.cli.Steel;
+import org.steelworks.ops.cli.SteelProcess;
+import org.steelworks.ops.cli.TrainedRun;
+import org.steelworks.ops.node.process.WorkerProcesses;
+import org.steelworks.ops.run.episode.LoopbackEnvironment;
+import org.steelworks.ops.run.episode.ScriptedGame;
+import org.steelworks.ops.run.files.AuditFile;
+import org.steelworks.ops.testkit.TinyModel;
+
+/** Trains a random model on a text game, with real processes and a server on loopback. */
+@Timeout(900)
+class EnvironmentSystemTest {
+    private static final int STEPS = 5;
+    private static final int PROMPTS = 6;
+    private static final int EPISODES = 3;
+
+    @TempDir
+    private Path folder;
+
+    private Path recipe(LoopbackEnvironment environment) throws IOException {
+        TinyModel.write(folder.resolve("model"));
+        // A quarter of the vocabulary ends a turn, so that the random model makes moves.
+        Files.writeString(
+                folder.resolve("model/generation_config.json"),
+                "{\"eos_token_id\": %s}"
+                        .formatted(IntStream.concat(IntStream.of(261), IntStream.range(0, 128))
+                                .boxed()
+                                .toList()));
+        Files.write(
+                folder.resolve("tasks.jsonl"),
+                IntStream.range(0, 12)
+                        .mapToObj(i -> i % 2 == 0
+                                ? "{\"reset\": {\"task\": %d}}".formatted(i)
+                                : "{\"prompt\": \"Play %d.\"}".formatted(i))
+                        .toList());
+        return Files.writeString(
+                folder.resolve("grpo.yaml"),
+                """
+                kind: grpo
+                model: {init: model}
+                data: {train: [{path: tasks.jsonl}], validation: [{path: tasks.jsonl}]}
+                grpo: {completions: %d, prompt_tokens: 120, new_tokens: 90, environment: {url: "%s", turns: 4}}
+                train:
+                  steps: %d
+                  global_batch: %d
+                  micro_batch: 2
+                  precision: fp32
+                  validate_every: 2
+                  validate_batches: 2
+                  optimizer: {lr: 1.0e-2}
+                  schedule: {warmup_steps: 0}
+                checkpoint: {every_steps: 3, keep: 5}
+                """
+                        .formatted(EPISODES, environment.url(), STEPS, PROMPTS));
+    }
+
+    @Test
+    void shouldEndWithOneHashForOneWorkerAndForThreeWithKillsAndDelayedReplies() throws Exception {
+        try (LoopbackEnvironment environment = LoopbackEnvironment.textGame()) {
+            Path recipe = recipe(environment);
+            TrainedRun calm = TrainedRun.reference(recipe, folder.resolve("calm"), STEPS);
+            assertThat(Steel.metric(calm.dir(), 1, "turns")).isGreaterThan(2);
+            assertThat(Steel.metric(calm.dir(), 1, "grad_norm")).isPositive();
+            assertThat(Steel.metric(calm.dir(), 2, "validation_reward")).isPositive();
+            assertThat(calm.dir().resolve("completions-1.jsonl"))
+                    .content()
+                    .contains("Score ")
+                    .doesNotContain(ScriptedGame.SECRET);
+
+            environment.setDelay(Duration.ofMillis(30));
+            // Two of the three workers fill the server.
+            environment.setCapacity(4 * EPISODES);
+            TrainedRun killed = new TrainedRun(folder.resolve("killed"));
+            Process node = start(recipe, killed, 3, "--set", "cluster={workers: {min: 3, max: 3}, audit_every: 2}");
+            try {
+                whileAnActionWaits(environment, killed, 1, () -> node.children()
+                        .filter(WorkerProcesses::isWorker)
+                        .findFirst()
+                        .orElseThrow()
+                        .destroyForcibly());
+                whileAnActionWaits(environment, killed, 2, () -> {
+                    environment.stop();
+                    environment.restart();
+                });
+                assertThat(node.waitFor()).as(log()).isZero();
+            } finally {
+                node.destroyForcibly();
+            }
+
+            killed.assertSameAs(calm, STEPS);
+            assertThat(Steel.metric(killed.dir(), STEPS, "generation")).isGreaterThan(1);
+            assertThat(AuditFile.read(killed.dir()).lastCleanStep()).isEqualTo(STEPS);
+        }
+    }
+
+    @Test
+    void shouldRepeatARunWithARandomEnvironmentWithoutContactingIt() throws Exception {
+        try (LoopbackEnvironment first = LoopbackEnvironment.randomTextGame();
+                LoopbackEnvironment moved = LoopbackEnvironment.randomTextGame()) {
+            Path recipe = recipe(first);
+            TrainedRun run = new TrainedRun(folder.resolve("run"));
+            killEverything(start(recipe, run, 2), first, run, 1);
+            killEverything(start(recipe, run, 1), first, run, 2);
+            String ledger = Files.readString(run.dir().resolve("ledger.jsonl"));
+            Steel.ok(
+                    "train",
+                    recipe,
+                    "--dir",
+                    run.dir(),
+                    "--workers",
+                    1,
+                    "--resume",
+                    "--set",
+                    "grpo.environment.url=" + moved.url());
+            assertThat(run.dir().resolve("ledger.jsonl")).content().startsWith(ledger);
+            assertThat(moved.actions()).isPositive();
+            int contacts = first.contacts() + moved.contacts();
+
+            Steel.ok("ledger", "verify", run.dir());
+            assertThat(Steel.ok("blame", run.dir(), "--step", 2)).isNotBlank();
+            TrainedRun fork = new TrainedRun(folder.resolve("fork"));
+            Steel.ok("fork", run.dir(), "--at", 1, "--dir", fork.dir(), "--workers", 1);
+
+            assertThat(fork.hash(STEPS)).isEqualTo(run.hash(STEPS));
+            assertThat(first.contacts() + moved.contacts()).isEqualTo(contacts);
+        }
+    }
+
+    @Test
+    void shouldFailWithTheLastStepSavedIfTheEnvironmentStaysDown() throws Exception {
+        try (LoopbackEnvironment environment = LoopbackEnvironment.textGame()) {
+            TrainedRun run = new TrainedRun(folder.resolve("run"));
+            Process node = start(recipe(environment), run, 1, "--set", "checkpoint.every_steps=100");
+            try {
+                whileAnActionWaits(environment, run, 1, environment::stop);
+                assertThat(node.waitFor()).isNotZero();
+            } finally {
+                node.destroyForcibly();
+            }
+
+            assertThat(log()).contains(environment.url(), "was unavailable", "start the server");
+            assertThat(run.dir().resolve("events.jsonl")).content().contains("environment_retried");
+            assertThat(run.steps()).isBetween(1L, STEPS - 1L);
+            assertThat(run.hash((int) run.steps())).isNotEmpty();
+        }
+    }
+
+    @Test
+    void shouldFailIfNoEpisodeGetsAReward() throws IOException {
+        try (LoopbackEnvironment environment = new LoopbackEnvironment(
+                ScriptedGame.MESSAGE_SCHEMA,
+                () -> ScriptedGame.answering(move -> ScriptedGame.observation("Again.", null, false)))) {
+            assertThat(Steel.expectFailure(
+                            "train", recipe(environment), "--dir", folder.resolve("run"), "--workers", 1))
+                    .contains("no episode of step 1 got a reward", "all null", "grpo.reward.command");
+        }
+    }
+
+    private Process start(Path recipe, TrainedRun run, int workers, Object... more) throws IOException {
+        List<Object> arguments =
+                new ArrayList<>(List.of("train", recipe, "--dir", run.dir(), "--workers", workers, "--resume"));
+        arguments.addAll(List.of(more));
+        ProcessBuilder builder = SteelProcess.builder(List.of("-XX:+UseSerialGC"), arguments)
+                .redirectErrorStream(true)
+                .redirectOutput(folder.resolve("node.log").toFile());
+        builder.environment().put("STEEL_ENVIRONMENT_TIMEOUT", "6");
+        return builder.start();
+    }
+
+    private String log() throws IOException {
+        return Files.readString(folder.resolve("node.log"));
+    }
+
+    private void killEverything(Process node, LoopbackEnvironment environment, TrainedRun run, int step)
+            throws Exception {
+        try {
+            whileAnActionWaits(environment, run, step, () -> SteelProcess.kill(node));
+        } finally {
+            node.destroyForcibly();
+        }
+        assertThat(run.steps()).isLessThan(STEPS);
+    }
+
+    private static long steps(TrainedRun run) {
+        try {
+            return run.steps();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private interface Disturbance {
+        void run() throws Exception;
+    }
+
+    /** Disturbs the run in the middle of an episode, once it has recorded a step. */
+    private void whileAnActionWaits(LoopbackEnvironment environment, TrainedRun run, int step, Disturbance disturbance)
+            throws Exception {
+        CompletableFuture<Void> reached = new CompletableFuture<>();
+        CompletableFuture<Void> disturbed = new CompletableFuture<>();
+        environment.setFaults(message -> {
+            if (LoopbackEnvironment.isAction(message) && steps(run) >= step) {
+                reached.complete(null);
+                disturbed.join();
+            }
+            return LoopbackEnvironment.Fault.NONE;
+        });
+        try {
+            assertThat(reached).as(log()).succeedsWithin(Duration.ofMinutes(4));
+            disturbance.run();
+        } finally {
+            environment.setFaults(message -> LoopbackEnvironment.Fault.NONE);
+            disturbed.complete(null);
+        }
+    }
+}
