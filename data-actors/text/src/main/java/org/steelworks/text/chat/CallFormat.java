@@ -56,8 +56,8 @@ public record CallFormat(
     private static final Pattern LABELLED_ID =
             Pattern.compile("(?:,\\s*\"id\"\\s*:\\s*\"" + ID_PLACEHOLDER + "\")|\\[CALL_ID]" + ID_PLACEHOLDER);
 
-    private static final Pattern WRITTEN_ID =
-            Pattern.compile("(?:}\\s*,\\s*\"id\"\\s*:\\s*\"|\\[CALL_ID]\\s*)([A-Za-z0-9]{9})(?![\\w-])");
+    private static final Pattern WRITTEN_ID = Pattern.compile(
+            "}\\s*,\\s*\"id\"\\s*:\\s*\"([A-Za-z0-9]{9})\"\\s*}(?!\\s*})|\\[CALL_ID]\\s*([A-Za-z0-9]{9})(?![\\w-])");
 
     /** The format of {@link ToolCall#text}. */
     public static final CallFormat PLAIN =
@@ -100,7 +100,11 @@ public record CallFormat(
 
     /** Returns the call IDs that an answer writes with their key or tag, in order. */
     public static List<String> idsIn(String answer) {
-        return WRITTEN_ID.matcher(answer).results().map(id -> id.group(1)).toList();
+        return WRITTEN_ID
+                .matcher(answer)
+                .results()
+                .map(id -> id.group(id.group(1) == null ? 2 : 1))
+                .toList();
     }
 
     CallFormat withPythonTagPrefix() {
