@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -67,6 +68,30 @@ class NodeBackupTest {
         assertThat(run.resolve("checkpoints/step-00000010/part-0")).hasContent("part 10");
         assertThat(run.resolve("ledger.jsonl")).hasContent("up to 20");
         assertThat(FactFolder.in(node).read(Fact.RESTORED)).isPresent();
+    }
+
+    @Test
+    void shouldHaveTheRepliesOfEveryStepInTheLedger() throws IOException {
+        Path replies = run.resolve("replies/steps-1-100.jsonl");
+        AtomicInteger step = new AtomicInteger(10);
+        long facts = Files.size(node.resolve(".witness/_mark@1"));
+
+        // The run records its first replies after its folder was listed.
+        NodeBackup.write(node, file, (done, total) -> {
+            try {
+                if (done > facts) {
+                    Files.createDirectories(replies.getParent());
+                    Files.writeString(replies, "up to " + step.incrementAndGet());
+                    Files.writeString(run.resolve("ledger.jsonl"), "up to " + step.get());
+                }
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
+        Disk.delete(node);
+        NodeRestore.run(file, null, null, (done, total) -> {});
+
+        assertThat(Files.readString(replies)).isGreaterThanOrEqualTo(Files.readString(run.resolve("ledger.jsonl")));
     }
 
     /** Returns the restored ledger, after the run has changed it during the copy of its first chunk. */

@@ -78,6 +78,7 @@ final class RecordFiles implements Closeable {
     private int queuedBeforeReplay;
 
     private String mismatch;
+    private long mismatchedStep;
 
     private RecordFiles(
             RunFolder folder,
@@ -227,9 +228,9 @@ final class RecordFiles implements Closeable {
         return mismatch;
     }
 
-    /** The step of the {@link #mismatch}, which stays first in the queue. */
+    /** The step of the {@link #mismatch}. */
     long mismatchedStep() {
-        return pending.getFirst().step().step();
+        return mismatchedStep;
     }
 
     /** The write error that keeps steps and events queued, or an empty reason if writes succeed. */
@@ -303,6 +304,7 @@ final class RecordFiles implements Closeable {
         Decision decision = step.decision();
         if (ledger.record(lines.record(decision)) instanceof StepLedgerFile.Differs difference) {
             mismatch = difference.reason();
+            mismatchedStep = decision.step();
             return;
         }
         ObjectNode line = lines.metrics(step, chapter(), supersededTo);

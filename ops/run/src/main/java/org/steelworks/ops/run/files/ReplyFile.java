@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.reward.ReplyKey;
 import org.steelworks.core.reward.ReplyStore.DamagedRecord;
@@ -41,8 +42,8 @@ final class ReplyFile {
         return positions.containsKey(key);
     }
 
-    boolean hasStep(long step) {
-        return positions.keySet().stream().anyMatch(key -> key.step() == step);
+    Stream<ReplyKey> keysOf(long step) {
+        return positions.keySet().stream().filter(key -> key.step() == step);
     }
 
     /** Whether the file has lost lines since it was read. */

@@ -72,9 +72,11 @@ public final class ReplyFiles implements ReplyStore {
     /** Null in a reader. */
     private final LongSupplier lastLedgerStep;
 
+    private final int microBatches;
     private final Map<Long, Range> ranges = new LinkedHashMap<>(4, 1, true);
 
-    private ReplyFiles(Path run, LongSupplier lastLedgerStep) {
+    private ReplyFiles(Path run, LongSupplier lastLedgerStep, int microBatches) {
+        this.microBatches = microBatches;
         this.run = run;
         this.dir = run.resolve(FOLDER);
         this.lastLedgerStep = lastLedgerStep;
@@ -82,12 +84,16 @@ public final class ReplyFiles implements ReplyStore {
 
     /** Opens the record of a run folder for reading. Nothing is created or changed. */
     public static ReplyFiles reader(Path run) {
-        return new ReplyFiles(run, null);
+        return new ReplyFiles(run, null, 0);
     }
 
-    /** Opens the record for the holder of the folder's lock. */
-    public static ReplyFiles writer(Path run, LongSupplier lastLedgerStep) {
-        return new ReplyFiles(run, lastLedgerStep);
+    /**
+     * Opens the record for the holder of the folder's lock.
+     *
+     * @param microBatches their number in a step
+     */
+    public static ReplyFiles writer(Path run, LongSupplier lastLedgerStep, int microBatches) {
+        return new ReplyFiles(run, lastLedgerStep, microBatches);
     }
 
     /** Whether a path, relative to a run folder, names a file of the record. */
@@ -163,22 +169,26 @@ public final class ReplyFiles implements ReplyStore {
         long recorded = Math.min(lastLedgerStep.getAsLong(), firstStep + STEPS_PER_FILE - 1);
         return range.hasShrunk
                 || (key.step() <= recorded && range.files.stream().noneMatch(file -> file.has(key)))
-                || (!range.isCompared && recorded >= firstStep && !hasStep(range, recorded));
+                || (!range.isCompared && recorded >= firstStep && countKeys(range, recorded) < microBatches);
     }
 
     /** Whether the record has any entry of a step. */
     public synchronized boolean hasStep(long step) throws IOException {
-        return hasStep(range(step), step);
+        return countKeys(range(step), step) > 0;
     }
 
-    private static boolean hasStep(Range range, long step) {
-        return range.files.stream().anyMatch(file -> file.hasStep(step));
+    private static long countKeys(Range range, long step) {
+        return range.files.stream()
+                .flatMap(file -> file.keysOf(step))
+                .distinct()
+                .count();
     }
 
     /** Whether entries of a step were made after a loss. */
     synchronized boolean isContinued(long step) throws IOException {
         return range(step).files.stream()
-                .anyMatch(file -> Name.of(file.path()).continuation() > 0 && file.hasStep(step));
+                .anyMatch(file -> Name.of(file.path()).continuation() > 0
+                        && file.keysOf(step).findAny().isPresent());
     }
 
     /** Returns the first file for a step's entries, which may not exist. */

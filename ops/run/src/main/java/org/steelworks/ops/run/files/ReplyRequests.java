@@ -1,7 +1,6 @@
 package org.steelworks.ops.run.files;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -17,6 +16,7 @@ import org.steelworks.core.run.RunStorage;
 import org.steelworks.core.run.RunStorage.Replies;
 import org.steelworks.core.run.RunStorage.ReplyEntries;
 import org.steelworks.core.run.RunStorage.UnusableReplies;
+import org.steelworks.ops.run.folder.RunFolder;
 
 /**
  * Answers a coordinator's requests for recorded replies, once they are on disk and on the standbys. After a write error,
@@ -41,9 +41,12 @@ final class ReplyRequests {
     private Reason writeError = Reason.NONE;
     private long failedNs;
 
-    ReplyRequests(Path dir, RecordFiles files, ReplicationBarrier gate, LongSupplier nanoTime) {
+    ReplyRequests(RunFolder folder, RecordFiles files, ReplicationBarrier gate, LongSupplier nanoTime) {
         this.files = files;
-        this.replies = ReplyFiles.writer(dir, files::lastLedgerStep);
+        this.replies = ReplyFiles.writer(
+                folder.dir(),
+                files::lastLedgerStep,
+                folder.feed().globalBatch() / folder.feed().microBatch());
         this.gate = gate;
         this.nanoTime = nanoTime;
     }

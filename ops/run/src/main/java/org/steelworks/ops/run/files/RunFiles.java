@@ -213,7 +213,7 @@ public final class RunFiles implements RunStorage {
                 lock.close();
                 throw e;
             }
-            replies = new ReplyRequests(folder.dir(), files, gate, nanoTime);
+            replies = new ReplyRequests(folder, files, gate, nanoTime);
             earlyEvents.forEach(files::add);
             earlyEvents.clear();
             CheckpointMetadata newest = newestValid();

@@ -18,6 +18,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
@@ -61,6 +62,8 @@ import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reward.ReplyEntry;
+import org.steelworks.core.reward.ReplyKey;
 import org.steelworks.core.run.RunStorage;
 import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.RunNotice;
@@ -459,6 +462,93 @@ class RunFilesTest {
         RunFiles current = open(6);
         Files.writeString(folder.resolve("D/run.lock"), String.format("%020d%n", 7));
         assertThat(failureMessage(current.record(List.of(step(1))))).contains("a newer one owns the run");
+    }
+
+    private static final ReplyKey KEY = new ReplyKey(1, new Digest128(1, 2));
+
+    private static List<String> texts(CompletionStage<RunStorage.Replies> replies) throws Exception {
+        return ((RunStorage.ReplyEntries) get(replies))
+                .entries().stream().map(ReplyEntry::text).toList();
+    }
+
+    @Test
+    void shouldHandOutRepliesOnlyOnceTheStandbysHaveThem() throws Exception {
+        AtomicLong changes = new AtomicLong();
+        AtomicLong copied = new AtomicLong();
+        replication = new Replication() {
+            @Override
+            public long markChanged() {
+                return changes.incrementAndGet();
+            }
+
+            @Override
+            public boolean isReplicated(long change, boolean all) {
+                return change <= copied.get();
+            }
+        };
+        ReplyFiles.writer(Files.createDirectories(folder.resolve("D")), () -> 0, 2)
+                .append(KEY, "[1]");
+        RunFiles files = open(1);
+
+        var inherited = files.readReplies(KEY).toCompletableFuture();
+        assertThat(texts(files.readReplies(new ReplyKey(2, KEY.samples())))).isEmpty();
+        assertThat(inherited).isNotDone();
+        copied.set(changes.get());
+        assertThat(texts(inherited)).containsExactly("[1]");
+
+        var appended = files.appendReply(KEY, ReplyEntry.of("[2]")).toCompletableFuture();
+        var read = files.readReplies(KEY).toCompletableFuture();
+        get(files.findBase(Chapter.first(FINGERPRINT)));
+        assertThat(List.of(appended, read)).noneMatch(CompletableFuture::isDone);
+        copied.set(changes.get());
+        assertThat(texts(appended)).isEqualTo(texts(read)).containsExactly("[1]", "[2]");
+    }
+
+    @Test
+    void shouldKeepAReplyUntilTheDiskAcceptsIt() throws Exception {
+        RunFiles files = open(1);
+        Path obstacle = Files.createFile(folder.resolve("D/replies"));
+
+        var appended = files.appendReply(KEY, ReplyEntry.of("[1]")).toCompletableFuture();
+        assertThat(texts(files.readReplies(KEY))).isEmpty();
+        assertThat(appended).isNotDone();
+        assertThat(checkpointEvents).singleElement().asString().contains("waits: ", "replies");
+        Files.delete(obstacle);
+        nowNs.addAndGet(SECOND);
+
+        assertThat(texts(appended)).containsExactly("[1]");
+        get(files.close());
+        assertThat(checkpointEvents).last().isEqualTo("waits: " + Reason.NONE);
+    }
+
+    @Test
+    void shouldNeitherWriteNorHandOutRepliesAfterItWasSuperseded() throws Exception {
+        RunFiles files = open(1);
+        get(files.appendReply(KEY, ReplyEntry.of("[1]")));
+        Files.writeString(folder.resolve("D/run.lock"), String.format("%020d%n", 2));
+
+        assertThat(failureMessage(files.readReplies(KEY))).contains("a newer one owns the run");
+        assertThat(failureMessage(files.appendReply(KEY, ReplyEntry.of("[2]")))).contains("a newer one owns the run");
+        assertThat(ReplyFiles.reader(folder.resolve("D")).entries(KEY)).containsExactly("[1]");
+    }
+
+    @Test
+    void shouldNameADamagedOrLostRecord() throws Exception {
+        RunFiles files = open(1);
+        get(files.appendReply(KEY, ReplyEntry.of("[1]")));
+        get(files.record(List.of(step(1))));
+        Path file = folder.resolve("D/replies/steps-1-100.jsonl");
+        Files.writeString(file, Files.readString(file).replace("[1]", "[7]"));
+
+        for (var answer : List.of(files.readReplies(KEY), files.appendReply(KEY, ReplyEntry.of("[2]")))) {
+            assertThat(((RunStorage.UnusableReplies) get(answer)).message()).contains("line 1 of " + file);
+        }
+
+        Files.delete(file);
+        assertThat(texts(files.appendReply(KEY, ReplyEntry.of("[2]")))).containsExactly("[2]");
+        Decision other = new Decision(1, true, 1, 4.5, 0.25, 1, 1e-3, new Digest128(9, 9), null, null, null, List.of());
+        assertThat(((RunStorage.ReplayMismatch) get(files.record(List.of(withDuration(1.5, other))))).reason())
+                .startsWith("step 1 does not repeat the ledger: its recorded replies were missing from " + file);
     }
 
     private static String failureMessage(CompletionStage<?> stage) throws Exception {
