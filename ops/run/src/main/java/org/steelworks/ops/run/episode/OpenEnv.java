@@ -191,7 +191,7 @@ public final class OpenEnv implements Environment {
     private void release(Runnable onProgress) {
         CompletableFuture<?>[] released =
                 sockets.stream().map(OpenEnvSocket::release).toArray(CompletableFuture<?>[]::new);
-        waits.atMost(limits.pause().multipliedBy(2), CompletableFuture.allOf(released), onProgress);
+        waits.atMost(limits.release(), CompletableFuture.allOf(released), onProgress);
     }
 
     private void compareOpenings(List<Start> starts, List<Opening> openings) {

@@ -8,7 +8,6 @@ import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.ProxySelector;
 import java.net.URI;
-import java.net.URISyntaxException;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;
 import java.net.http.WebSocketHandshakeException;
@@ -18,15 +17,14 @@ import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.util.Base64;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.reward.RewardFailed;
+import org.steelworks.core.spec.EnvironmentUrl;
 import org.steelworks.ops.remote.http.HttpConnections;
 import org.steelworks.ops.remote.http.HttpFailure;
 import org.steelworks.ops.remote.http.JsonHttp;
@@ -34,18 +32,11 @@ import org.steelworks.ops.remote.http.ProxyChoice;
 import org.steelworks.ops.remote.http.TrustedCertificates;
 import org.steelworks.ops.run.episode.EnvironmentFault.Kind;
 
-/**
- * The address of an OpenEnv server, and the way to it. It follows no redirects. The user, password and query of the URL
- * appear in no message. Thread-safe.
- */
+/** The address of an OpenEnv server, and the way to it. It follows no redirects. Thread-safe. */
 final class OpenEnvServer {
-    private static final int MAX_PORT = 65_535;
-
-    /** An HTTP URL without credentials, query and trailing slash. */
+    /** An HTTP URL without a trailing slash. */
     private final String base;
 
-    private final String query;
-    private final @Nullable String authorization;
     private final Map<String, String> variables;
     private final OpenEnvLimits limits;
     private final HttpConnections connections;
@@ -56,31 +47,15 @@ final class OpenEnvServer {
      * @throws RewardFailed if the URL is invalid
      */
     OpenEnvServer(String url, Map<String, String> variables, OpenEnvLimits limits) {
-        URI address = parse(url)
-                .orElseThrow(() -> new RewardFailed("the environment's URL is invalid: write http://HOST:PORT or"
-                        + " https://HOST, optionally with a path"));
-        this.base = address.getScheme().toLowerCase(Locale.ROOT).replace("ws", "http") + "://"
-                + HttpConnections.host(address) + address.getRawPath().replaceFirst("/+$", "");
-        this.query = address.getRawQuery() == null ? "" : "?" + address.getRawQuery();
-        this.authorization = address.getUserInfo() == null ? null : basic(address.getUserInfo());
+        try {
+            this.base = URI.create(EnvironmentUrl.parse(url).replaceFirst("^ws", "http"))
+                    .toASCIIString();
+        } catch (IllegalArgumentException e) {
+            throw new RewardFailed("the environment's URL " + e.getMessage());
+        }
         this.variables = Map.copyOf(variables);
         this.limits = limits;
         this.connections = new HttpConnections(variables, limits.silence());
-    }
-
-    private static Optional<URI> parse(String text) {
-        try {
-            return Optional.of(new URI(new URI(text.strip()).toASCIIString()))
-                    .filter(url -> String.valueOf(url.getScheme()).matches("(?i)(http|ws)s?"))
-                    .filter(url -> url.getHost() != null && url.getPort() <= MAX_PORT);
-        } catch (URISyntaxException quotesTheUrl) {
-            return Optional.empty();
-        }
-    }
-
-    private static String basic(String login) {
-        String withPassword = login.contains(":") ? login : login + ":";
-        return "Basic " + Base64.getEncoder().encodeToString(withPassword.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Starts to open a WebSocket. The result fails with an {@link EnvironmentFault}. */
@@ -88,13 +63,12 @@ final class OpenEnvServer {
         try {
             ProxyChoice proxy = connections.proxy(URI.create(base));
             WebSocket.Builder builder = client(proxy).newWebSocketBuilder().connectTimeout(limits.silence());
-            if (authorization != null) {
-                builder.header("Authorization", authorization);
-            }
             if (proxy.user() != null) {
-                builder.header("Proxy-Authorization", basic(proxy.user() + ":" + proxy.password()));
+                byte[] login = (proxy.user() + ":" + proxy.password()).getBytes(StandardCharsets.ISO_8859_1);
+                builder.header(
+                        "Proxy-Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
             }
-            return builder.buildAsync(URI.create(base.replaceFirst("http", "ws") + "/ws" + query), listener)
+            return builder.buildAsync(URI.create(base.replaceFirst("http", "ws") + "/ws"), listener)
                     .exceptionally(failure -> {
                         throw notOpened(failure, proxy);
                     });
@@ -137,7 +111,7 @@ final class OpenEnvServer {
         }
     }
 
-    private EnvironmentFault notOpened(Throwable failure, ProxyChoice proxy) {
+    private static EnvironmentFault notOpened(Throwable failure, ProxyChoice proxy) {
         String cause = "";
         for (Throwable link = failure; link != null; link = link.getCause()) {
             if (link instanceof WebSocketHandshakeException refusal) {
@@ -145,7 +119,7 @@ final class OpenEnvServer {
             } else if (link instanceof CertificateException) {
                 return new EnvironmentFault(
                         Kind.REFUSED,
-                        "has a certificate that is not accepted (" + withoutSecrets(link.getMessage())
+                        "has a certificate that is not accepted (" + quote(link.getMessage())
                                 + "); check the host name, or name its authority in SSL_CERT_FILE");
             } else if (link instanceof UnresolvedAddressException) {
                 cause = "unknown host";
@@ -157,8 +131,8 @@ final class OpenEnvServer {
         }
         return new EnvironmentFault(
                 Kind.UNREACHABLE,
-                "cannot be reached" + proxy.messageSuffix() + " ("
-                        + withoutSecrets(cause.isEmpty() ? failure.toString() : cause) + ")");
+                "cannot be reached" + proxy.messageSuffix() + " (" + quote(cause.isEmpty() ? failure.toString() : cause)
+                        + ")");
     }
 
     private static EnvironmentFault answered(int status, String route) {
@@ -170,13 +144,12 @@ final class OpenEnvServer {
                 ? "redirects are not followed, so give the server's own URL"
                 : status == 407
                         ? "write the proxy's user and password into the proxy variable"
-                        : "give the base URL of an OpenEnv server, without /ws, and any user and password that it needs";
+                        : "give the base URL of an OpenEnv server, without /ws. It must not require a login";
         return new EnvironmentFault(Kind.REFUSED, answer + "; " + advice);
     }
 
-    private String withoutSecrets(@Nullable String message) {
-        String text = String.valueOf(message);
-        return EnvironmentFault.quote(query.length() < 2 ? text : text.replace(query.substring(1), ""));
+    private static String quote(@Nullable String message) {
+        return EnvironmentFault.quote(String.valueOf(message));
     }
 
     /** Starts to fetch the JSON schema of actions. The result fails with an {@link EnvironmentFault}. */
@@ -190,8 +163,8 @@ final class OpenEnvServer {
 
     private ObjectNode readActionSchema() {
         try {
-            JsonNode schemas = new JsonHttp(connections, Map.of())
-                    .send("GET", URI.create(base + "/schema" + query), authorization, null);
+            JsonNode schemas =
+                    new JsonHttp(connections, Map.of()).send("GET", URI.create(base + "/schema"), null, null);
             if (schemas.path("action") instanceof ObjectNode action) {
                 return action;
             }
@@ -199,11 +172,10 @@ final class OpenEnvServer {
         } catch (HttpFailure e) {
             throw e.status() != 0
                     ? answered(e.status(), "/schema")
-                    : new EnvironmentFault(Kind.BROKEN, "did not send /schema: " + withoutSecrets(e.getMessage()));
+                    : new EnvironmentFault(Kind.BROKEN, "did not send /schema: " + quote(e.getMessage()));
         }
     }
 
-    /** The URL without its secrets. */
     @Override
     public String toString() {
         return base;

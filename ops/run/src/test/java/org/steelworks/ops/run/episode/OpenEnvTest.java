@@ -190,7 +190,8 @@ class OpenEnvTest {
         // Fragments end within characters of three bytes.
         String text = "房".repeat(WebSocketPeer.FRAGMENT_BYTES * 5 / 6) + "😀é";
         int size = observation(text, null, false).getBytes(StandardCharsets.UTF_8).length;
-        OpenEnvLimits limits = new OpenEnvLimits(Duration.ofMinutes(1), Duration.ofHours(1), size);
+        OpenEnvLimits limits =
+                new OpenEnvLimits(Duration.ofMinutes(1), Duration.ofSeconds(1), Duration.ofHours(1), size);
         try (LoopbackEnvironment server = new LoopbackEnvironment(
                         ScriptedGame.MESSAGE_SCHEMA,
                         () -> ScriptedGame.answering(move -> observation(move, null, false)));
