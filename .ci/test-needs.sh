@@ -3,7 +3,7 @@
 # a need with a tag such as needs-root. Read by tests.sh.
 
 all_needs() {
-    echo needs-root,needs-chromium,needs-postgresql,needs-ssh,needs-openssl,needs-bubblewrap,needs-compiler,needs-strace
+    echo needs-root,needs-chromium,needs-postgresql,needs-ssh,needs-openssl,needs-bubblewrap,needs-compiler,needs-strace,needs-python
 }
 
 # Whether /dev/shm has 1 GiB free, which is enough for the nodes of two tests.
@@ -39,6 +39,7 @@ unmet_needs() {
     command -v ssh >/dev/null || echo "needs-ssh ssh is missing (apt-get install openssh-client)"
     command -v openssl >/dev/null || echo "needs-openssl openssl is missing (apt-get install openssl)"
     command -v g++ >/dev/null || echo "needs-compiler g++ is missing (apt-get install g++)"
+    command -v python3 >/dev/null || echo "needs-python python3 is missing (apt-get install python3)"
     if ! command -v strace >/dev/null; then
         echo "needs-strace strace is missing (apt-get install strace)"
     elif ! refusal=$(strace -f --seccomp-bpf -z -e trace=fsync -o /dev/null true 2>&1); then

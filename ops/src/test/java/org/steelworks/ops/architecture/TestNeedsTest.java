@@ -31,6 +31,8 @@ class TestNeedsTest {
             Pattern.compile("\"strace\""),
             "compiler",
             Pattern.compile("ProcessBuilder\\(\\s*\"g\\+\\+\""),
+            "python",
+            Pattern.compile("docs/examples/\\w+\\.py"),
             "bubblewrap",
             Pattern.compile("PythonSandbox\\.open\\(\\)"));
 

@@ -189,8 +189,9 @@ public enum ReasonCode {
                     + " each turn as it was generated, so a server will show the model another context. Check the trained model through steel serve"),
     REWARD_UNCONFIRMED("the replies of the reward program {0} cannot be confirmed, because it is not seen to finish"
             + " with each line. If it ever prints a second line for one input, rewards may be wrong until that line"
-            + " arrives and fails the job. To rule that out, run it directly on Linux, and let its main thread read"
-            + " standard input with a blocking call"),
+            + " arrives and fails the job. To rule that out, let it print a JSON object with the reward and the"
+            + " steelworks_id of its line. Or run it directly on Linux, and let its main thread read standard input with a blocking"
+            + " call"),
     ENVIRONMENT_FULL("the environment {0} is full, and {1:episode} must wait for other clients or workers. A higher"
             + " max_concurrent_envs on the server avoids the wait"),
     ENVIRONMENT_RETRIED("the environment {0} will be tried again, because it {1}"),

@@ -5,9 +5,7 @@ import static org.steelworks.core.json.Mappers.JSON;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.digest.Sha256;
 import org.steelworks.data.finetune.row.ProgramInput;
 
 /**
@@ -16,14 +14,15 @@ import org.steelworks.data.finetune.row.ProgramInput;
  * @param id the id in the line, or empty if it has none
  */
 record RewardLine(String text, String id) {
+    private static final int ID_DIGITS = 32;
+
     static RewardLine withoutId(ObjectNode fields) {
         return new RewardLine(write(fields), "");
     }
 
     /** The id is a digest of the other fields, so every worker and every attempt sends the same line. */
     static RewardLine withId(ObjectNode fields) {
-        String id = Digest128.of(ByteBuffer.wrap(write(fields).getBytes(StandardCharsets.US_ASCII)))
-                .hex();
+        String id = Sha256.of(write(fields)).substring(0, ID_DIGITS);
         ObjectNode line = fields.deepCopy();
         ProgramInput.add(line, ProgramInput.ID, line.textNode(id));
         return new RewardLine(write(line), id);
