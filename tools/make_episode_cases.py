@@ -180,7 +180,7 @@ def scripts(trainer: Any, style: Style) -> dict[str, list[list[int]]]:
         "a call in the last turn": [call("Jo")] * (TURNS + 1),
         "an empty answer": [say("")],
         "an empty last turn": [call("Zoë"), say("")],
-        "an error beside a result": [call("Bob", "Jo"), say("21")],
+        "an unknown tool": [say(style.calls(["Ada", "Jo"]).replace("lookup", "find", 1)), say("21")],
     }
 
 

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -24,7 +25,9 @@ import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.TinyRun;
 import org.steelworks.ops.cli.TrainedRun;
 import org.steelworks.ops.node.wiring.LocalNode;
+import org.steelworks.ops.run.episode.LoopbackEnvironment;
 import org.steelworks.ops.testkit.TinyModel;
+import org.steelworks.ops.testkit.TinyWrapper;
 
 /** Tests that end-to-end runs on two emulated GPUs match the same runs on the CPU. All runs share one node. */
 @Tag("cuda")
@@ -125,6 +128,37 @@ class CudaRunsSystemTest {
 
         assertKillChangesNoBit(recipe, alone);
         assertThat(steel("checkpoint", "inspect", alone.run.dir())).contains("nf4", "fused");
+    }
+
+    /** In fp32, both devices sample the same moves, and therefore get the same replies. */
+    @ParameterizedTest(name = "{0}, LoRA rank {1}")
+    @CsvSource({"dense, 0", "recurrent, 4"})
+    void episodesMatchTheCpu(String layers, int loraRank) throws IOException {
+        Path model = layers.equals("dense")
+                ? TinyModel.write(folder.resolve(layers))
+                : TinyWrapper.write(folder.resolve(layers));
+        // A random model would never finish a turn, so a quarter of its tokens end one.
+        JSON.writeValue(
+                model.resolve("generation_config.json").toFile(),
+                Map.of("eos_token_id", IntStream.range(128, 256).toArray()));
+        try (LoopbackEnvironment game = LoopbackEnvironment.textGame()) {
+            Path recipe = Files.writeString(
+                    folder.resolve(layers + "-episodes.yaml"),
+                    Files.readString(recipe("grpo", loraRank, "fp32", "fp32"))
+                            .replace("init: model", "init: " + layers)
+                            .replaceFirst(
+                                    "new_tokens: .*", "new_tokens: 120, environment: {url: '" + game.url() + "'}}"));
+            Job cpu = submit(recipe, "cpu", 1);
+            Job gpu = submit(recipe, "cuda", 1);
+            List<JsonNode> expected = awaitMetrics(cpu);
+            List<JsonNode> actual = awaitMetrics(gpu);
+
+            assertThat(column(expected, "turns")).contains(3);
+            assertThat(column(actual, "turns")).containsExactly(column(expected, "turns"));
+            assertThat(column(actual, "reward")).containsExactly(column(expected, "reward"));
+            assertFollows(actual, expected, "grpo", "fp32");
+            assertThat(steel("checkpoint", "inspect", gpu.run.dir())).contains("cuda.self_test");
+        }
     }
 
     private static void assertKillChangesNoBit(Path recipe, Job undisturbed) throws IOException {

@@ -159,7 +159,7 @@ class EpisodesGoldenTest {
         public void close() {}
     }
 
-    /** The generator's tool. Its error has the text that TRL makes of an exception. */
+    /** The generator's tool. Its errors have TRL's texts. */
     private record Rooms(JsonNode golden) implements Environment {
         @Override
         public <T> T play(List<Start> starts, Function<Sessions, T> attempt, Runnable onProgress) {
@@ -179,7 +179,9 @@ class EpisodesGoldenTest {
         }
 
         private Reply reply(Action call) {
-            assertThat(call.tool()).isEqualTo("lookup");
+            if (!"lookup".equals(call.tool())) {
+                return new Reply("{'error': 'Tool " + call.tool() + " not found.'}", null, false, true);
+            }
             JsonNode result = golden.required("lookup")
                     .path(ScriptedGame.json(call.text()).required("name").asText());
             return new Reply(result.asText("{'error': 'unknown name'}"), null, false, result.isMissingNode());
