@@ -10,7 +10,17 @@ import java.util.TreeSet;
 
 /** Finds the settings that differ between two results files. */
 final class SettingsDiffRule {
-    private static final List<String> TASK_SETTINGS = List.of("style", "split", "num_fewshot", "reward");
+    private static final List<String> TASK_SETTINGS = List.of(
+            "style",
+            "split",
+            "num_fewshot",
+            "reward",
+            "environment",
+            "turns",
+            "max_new_tokens",
+            "observation",
+            "environment_reward",
+            "reward_weights");
     /** Arguments that identify the model. They are expected to differ and are not reported. */
     private static final Set<String> MODEL_ARGUMENTS = Set.of("pretrained", "weights_digest", "tokenizer_digest");
 

@@ -25,11 +25,22 @@ public record TextGenerator(LanguageModel model) {
      * @param maxNewTokens the maximum number of tokens to generate
      * @param stopIds the tokens that end generation
      * @param filters gives each sequence its own filter, for constrained decoding
+     * @param earlierDraws the number of tokens that earlier turns have sampled with the same seed
      */
     public record Settings(
-            int maxNewTokens, Sampling sampling, Set<Integer> stopIds, Optional<Supplier<TokenFilter>> filters) {
+            int maxNewTokens,
+            Sampling sampling,
+            Set<Integer> stopIds,
+            Optional<Supplier<TokenFilter>> filters,
+            int earlierDraws) {
         public Settings {
             stopIds = Set.copyOf(stopIds);
+        }
+
+        /** Creates settings whose random numbers start at the beginning. */
+        public Settings(
+                int maxNewTokens, Sampling sampling, Set<Integer> stopIds, Optional<Supplier<TokenFilter>> filters) {
+            this(maxNewTokens, sampling, stopIds, filters, 0);
         }
 
         /** Creates settings for unconstrained decoding. */
@@ -38,7 +49,8 @@ public record TextGenerator(LanguageModel model) {
         }
 
         Generator.Request newRequest(int maxTokens) {
-            return new Generator.Request(maxTokens, sampling, stopIds, -1, -1, filters.map(Supplier::get));
+            return new Generator.Request(
+                    maxTokens, sampling, stopIds, -1, -1, filters.map(Supplier::get), earlierDraws);
         }
     }
 

@@ -22,6 +22,7 @@ import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.read.input.SkippedFiles;
+import org.steelworks.eval.episode.EpisodeEnvironment;
 import org.steelworks.eval.inference.GenerationQueue;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelChoice;
@@ -224,6 +225,11 @@ public final class EvalRun {
             case EXAMPLES -> {
                 ExampleReward reward = spec.promptOptions().reward();
                 ExampleOptions options = spec.promptOptions().examples();
+                if (options.environment() != null) {
+                    EpisodeEnvironment.Rows rows =
+                            EpisodesRun.read(options.environment(), customDataPath(task), options.columns(), skipped);
+                    yield model -> List.of(new EpisodesRun(options.environment(), rows, spec.limit(), model));
+                }
                 CustomExamples examples =
                         CustomExamples.read(customDataPath(task), options.columns(), reward, spec.limit(), skipped);
                 yield model -> List.of(new ExamplesRun(examples, model, reward, options, mappers));

@@ -80,6 +80,7 @@ public final class OpenEvaluation {
             });
             queue.awaitFreeSlot();
         }
+        runs.get(task).finish(queue);
         queue.finish();
     }
 }

@@ -43,6 +43,7 @@ final class SampleCollector {
                     start(run, sampleIndex, results, queue);
                     queue.awaitFreeSlot();
                 }
+                run.finish(queue);
             }
             queue.finish();
         } catch (ComputeCancelled e) {

@@ -30,6 +30,9 @@ interface TaskRun extends AutoCloseable {
      */
     void start(long sample, GenerationQueue queue, BooleanSupplier cancelled, SampleSink sink) throws IOException;
 
+    /** Called after the task's last sample was started. It completes those that the task has held back. */
+    default void finish(GenerationQueue queue) throws IOException {}
+
     /** Aggregates the ordered result records of all samples into the task's score. */
     TaskScore score(List<ObjectNode> samples);
 

@@ -3,6 +3,7 @@ package org.steelworks.ops.cli.finetune;
 import static org.steelworks.core.json.Mappers.JSON;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -19,8 +20,8 @@ import org.steelworks.core.hub.HubData;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.StepName;
+import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.Recipe;
-import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.finetune.example.DataLayout;
@@ -34,6 +35,8 @@ import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.data.FormatOptions;
 import org.steelworks.ops.cli.model.ColumnOptions;
+import org.steelworks.ops.cli.model.EnvironmentOptions;
+import org.steelworks.ops.cli.model.RewardArgument;
 import org.steelworks.ops.cli.model.ThinkingOption;
 import org.steelworks.ops.cli.train.DeviceChoice;
 import org.steelworks.ops.cli.train.LocalTraining;
@@ -59,7 +62,7 @@ import picocli.CommandLine.Spec;
         description = {
             "Fine-tune a model on your own file without a recipe, and compare it with the original on held-out data.",
             "Questions with answers and conversations lead to SFT, preference pairs to DPO, plain documents to"
-                    + " continued pretraining, --reward to GRPO, and --teacher to distillation."
+                    + " continued pretraining, --reward or --environment to GRPO, and --teacher to distillation."
                     + " DIR gets recipe.yaml with every choice, the run,"
                     + " and the exported model. With --cluster, the recipe is submitted instead."
         },
@@ -134,9 +137,13 @@ public final class FinetuneCommand implements Callable<Integer> {
     @Option(
             names = "--reward",
             paramLabel = "REWARD",
-            description = "Train with GRPO on this reward: gsm8k, choice_zh, choice_en, a Python file, or a program"
-                    + " with its arguments in quotes.")
+            description =
+                    "Train with GRPO on this reward: gsm8k, choice_zh, choice_en, a Python file, or a program"
+                            + " with its arguments in quotes. With --environment, a program's reward is added to the environment's.")
     private String reward;
+
+    @Mixin
+    private EnvironmentOptions environment;
 
     @Option(
             names = "--teacher",
@@ -268,12 +275,19 @@ public final class FinetuneCommand implements Callable<Integer> {
             }
             settings.add(Request.THINKING_OVERRIDE_PREFIX + thinking.mode().key());
         }
+        environment.url().ifPresent(url -> settings.add(FixedRecipeKeys.ENVIRONMENT_URL + "=" + TextNode.valueOf(url)));
+        environment.turns().ifPresent(turns -> settings.add("grpo.environment.turns=" + turns));
+        boolean hasEnvironment = Request.namesEnvironment(settings);
+        if (hasEnvironment && (teacher != null || textField != null)) {
+            throw new IllegalArgumentException(
+                    "--environment trains with GRPO on episodes: give it without --teacher and --text-field");
+        }
         return new Request(
                 modelName(model),
                 data.stream().map(FinetuneCommand::absolute).distinct().toList(),
                 validation.stream().map(FinetuneCommand::absolute).distinct().toList(),
                 textField == null ? columns.byRole() : DataLayout.documentsIn(textField),
-                rewardCommand(),
+                RewardArgument.words(reward, hasEnvironment),
                 full ? FinetuneRule.Method.FULL : method,
                 minutes,
                 settings,
@@ -287,34 +301,6 @@ public final class FinetuneCommand implements Callable<Integer> {
     private static String modelName(Path model) {
         boolean onHub = HubName.parseUnlessLocal(model.toString(), Path.of("")).isPresent();
         return (onHub ? model : absolute(model)).toString();
-    }
-
-    /**
-     * Parses {@code --reward} into a name or a command. Makes file paths absolute, because the recipe is in another
-     * folder.
-     */
-    private List<String> rewardCommand() {
-        if (reward == null || ObjectiveSpec.Grpo.REWARDS.contains(reward)) {
-            return reward == null ? List.of() : List.of(reward);
-        }
-        List<String> commandArgs = new ArrayList<>();
-        for (String argument : Files.isRegularFile(Path.of(reward))
-                ? new String[] {reward}
-                : reward.strip().split("\\s+", -1)) {
-            commandArgs.add(
-                    Files.isRegularFile(Path.of(argument))
-                            ? absolute(Path.of(argument)).toString()
-                            : argument);
-        }
-        if (commandArgs.size() == 1 && !Files.isRegularFile(Path.of(commandArgs.get(0)))) {
-            throw new IllegalArgumentException(
-                    "--reward " + reward + " is neither a file nor a built-in reward: give one of "
-                            + String.join(", ", ObjectiveSpec.Grpo.REWARDS) + ", or the path of a program");
-        }
-        if (commandArgs.get(0).endsWith(".py")) {
-            commandArgs.add(0, "python3");
-        }
-        return commandArgs;
     }
 
     private static Path absolute(Path path) {

@@ -6,10 +6,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.steelworks.core.hub.DataPart;
+import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.spec.EvaluationSpec;
+import org.steelworks.eval.episode.EpisodeEnvironment;
 import org.steelworks.eval.run.EvalRun;
 import org.steelworks.eval.run.EvalSpec;
 import org.steelworks.eval.run.ExampleOptions;
@@ -18,6 +21,7 @@ import org.steelworks.eval.run.RescoreRun;
 import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.Style;
+import org.steelworks.eval.task.reward.ExactMatch;
 import org.steelworks.eval.task.reward.ExampleReward;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.DataArguments;
@@ -27,6 +31,7 @@ import org.steelworks.ops.cli.console.ProgressLine;
 import org.steelworks.ops.cli.console.ScoreText;
 import org.steelworks.ops.run.finetune.EvalRewards;
 import org.steelworks.ops.run.identity.ContentDigests;
+import org.steelworks.ops.run.play.EvalEnvironment;
 import org.steelworks.ops.run.scores.EvalTrust;
 import org.steelworks.ops.run.scores.RunScores;
 import org.steelworks.ops.run.scores.ScoredChapters;
@@ -42,7 +47,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "eval",
         description = "Evaluate a model on benchmarks, or on your own examples or text. An interrupted evaluation"
-                + " resumes. Needs a model, --tasks, --data and --out.",
+                + " resumes. Needs a model, --data, --out, and --tasks or --environment.",
         mixinStandardHelpOptions = true,
         subcommands = EvalCompareCommand.class,
         footer = {
@@ -133,9 +138,20 @@ public final class EvalCommand implements Callable<Integer> {
     @Option(
             names = "--reward",
             paramLabel = "REWARD",
-            description = "How to score examples: exact (match), a built-in reward of GRPO such as gsm8k, or the path"
-                    + " of a reward program, such as ./reward.py (default: ${DEFAULT-VALUE}).")
+            description =
+                    "How to score examples: exact (match), a built-in reward of GRPO such as gsm8k, or the path"
+                            + " of a reward program, such as ./reward.py (default: ${DEFAULT-VALUE}). With --environment: a Python file, or a program with its arguments in quotes, whose reward is added (default: none).")
     private String reward = EvaluationSpec.EXACT;
+
+    @Mixin
+    private EpisodeOptions episodes;
+
+    @Option(
+            names = "--max-new-tokens",
+            paramLabel = "N",
+            description =
+                    "With --environment: maximum number of tokens in an episode after its prompt, with the replies (default: ${DEFAULT-VALUE}).")
+    private int maxNewTokens = 1024;
 
     @Option(names = "--reasoned", description = "Use chain-of-thought prompts for ceval.")
     private boolean chainOfThought;
@@ -187,10 +203,45 @@ public final class EvalCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         requireOptions();
+        if (episodes.isGiven()) {
+            try {
+                evaluateAll(new ExactMatch(), environment());
+            } catch (RewardFailed e) {
+                throw EpisodeOptions.withOptionNames(e);
+            }
+            return 0;
+        }
+        if (isGiven("--max-new-tokens")) {
+            throw new IllegalArgumentException("--max-new-tokens limits episodes: add --environment, or omit it");
+        }
         try (ExampleReward scorer = reward()) {
-            evaluateAll(scorer);
+            evaluateAll(scorer, null);
         }
         return 0;
+    }
+
+    private boolean isGiven(String option) {
+        return spec.commandLine().getParseResult().hasMatchedOption(option);
+    }
+
+    private EpisodeEnvironment environment() {
+        tasks = Objects.requireNonNullElse(tasks, List.of(EvalTask.EXAMPLES.key()));
+        if (!tasks.equals(List.of(EvalTask.EXAMPLES.key()))) {
+            throw new IllegalArgumentException(
+                    "--environment plays the rows of --data: omit --tasks, and evaluate the other tasks separately");
+        }
+        Stream.of("--classes", "--baseline", "--few-shot", "--prompt-mappers")
+                .filter(this::isGiven)
+                .findFirst()
+                .ifPresent(option -> {
+                    throw new IllegalArgumentException(
+                            option + " does not apply to episodes: omit it, or omit --environment");
+                });
+        List<String> command = RewardArgument.words(isGiven("--reward") ? reward : null, true);
+        return new EvalEnvironment(
+                episodes.settings(command, maxNewTokens),
+                new ContentDigests().program(command).digest().orElse(""),
+                spec.commandLine().getErr()::println);
     }
 
     private ExampleReward reward() {
@@ -210,7 +261,8 @@ public final class EvalCommand implements Callable<Integer> {
                 warning -> spec.commandLine().getErr().println("warning: " + warning));
     }
 
-    private void evaluateAll(ExampleReward scorer) throws IOException {
+    /** @param environment null unless the examples are episodes */
+    private void evaluateAll(ExampleReward scorer, EpisodeEnvironment environment) throws IOException {
         List<EvalTask> evalTasks = tasks.stream().map(EvalTask::of).toList();
         data = DataArguments.local(spec, data, DataPart.ofEvaluation(tasks, split, fewShot > 0), out);
         baseline = DataArguments.local(spec, baseline, DataPart.of(DataPart.Kind.TRAIN), out);
@@ -233,7 +285,7 @@ public final class EvalCommand implements Callable<Integer> {
                         split,
                         scorer,
                         thinking.mode(),
-                        new ExampleOptions(columns.byRole(), classes.isEnabled(), baseline)),
+                        new ExampleOptions(columns.byRole(), classes.isEnabled(), baseline, environment)),
                 base.folder());
         switch (checkpoints) {
             case NEWEST -> evaluate(evalSpec, "");
@@ -283,6 +335,7 @@ public final class EvalCommand implements Callable<Integer> {
     /** Checks the required options here, because picocli would require them for subcommands such as rescore too. */
     private void requireOptions() {
         List<String> missing = Stream.of("--model", "--tasks", "--data", "--out")
+                .filter(option -> !(option.equals("--tasks") && episodes.isGiven()))
                 .filter(option -> option.equals("--model")
                         ? !model.isGiven()
                         : spec.findOption(option).getValue() == null)

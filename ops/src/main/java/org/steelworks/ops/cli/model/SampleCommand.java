@@ -10,8 +10,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import org.steelworks.core.hub.DataPart;
+import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.eval.inference.LanguageModel;
@@ -25,6 +28,9 @@ import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.run.finetune.RejectionSampler;
 import org.steelworks.ops.run.finetune.SamplePrompts;
 import org.steelworks.ops.run.finetune.SampledAnswers;
+import org.steelworks.ops.run.play.EpisodeSampler;
+import org.steelworks.ops.run.play.EpisodeSettings;
+import org.steelworks.ops.run.play.LiveEpisodes;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -43,7 +49,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "Writes all answers to answers.jsonl, and the correct ones to right.jsonl as conversations"
-                    + " for an sft recipe. After an interruption, run the same command to resume."
+                    + " for an sft recipe. With --environment, each answer is a whole episode, which is correct if its reward is above 0. After an interruption, run the same command to resume."
         })
 public final class SampleCommand implements Callable<Integer> {
     @Spec
@@ -80,14 +86,16 @@ public final class SampleCommand implements Callable<Integer> {
     @Option(
             names = "--max-new-tokens",
             paramLabel = "N",
-            description = "Maximum number of tokens per answer (default: ${DEFAULT-VALUE}).")
+            description =
+                    "Maximum number of tokens per answer, or per episode with its replies (default: ${DEFAULT-VALUE}).")
     private int maxNewTokens = 1024;
 
     @Option(
             names = "--reward",
             paramLabel = "RULE",
-            description = "Reward function that checks the answers: gsm8k, choice_zh or choice_en"
-                    + " (default: ${DEFAULT-VALUE}).")
+            description =
+                    "Reward function that checks the answers: gsm8k, choice_zh or choice_en"
+                            + " (default: ${DEFAULT-VALUE}). With --environment: a Python file, or a program with its arguments in quotes, whose reward is added (default: none).")
     private String reward = "gsm8k";
 
     @Option(
@@ -96,6 +104,9 @@ public final class SampleCommand implements Callable<Integer> {
             paramLabel = "PROGRAM",
             description = "External reward program to use instead, as in grpo.reward.command.")
     private List<String> rewardCommand = List.of();
+
+    @Mixin
+    private EpisodeOptions episodes;
 
     @Mixin
     private SamplingOptions sampling;
@@ -118,6 +129,20 @@ public final class SampleCommand implements Callable<Integer> {
         if (completions < 1 || maxNewTokens < 1) {
             throw new CommandFailure(CommandFailure.USAGE, "--completions and --max-new-tokens must be at least 1");
         }
+        if (episodes.isGiven()) {
+            try {
+                sampleEpisodes();
+            } catch (RewardFailed e) {
+                throw EpisodeOptions.withOptionNames(e);
+            }
+        } else {
+            sampleAnswers();
+        }
+        writeCorrectAnswers();
+        return 0;
+    }
+
+    private void sampleAnswers() throws IOException {
         if (!ObjectiveSpec.Grpo.REWARDS.contains(reward)) {
             throw new CommandFailure(
                     CommandFailure.USAGE, "--reward " + reward + ": give one of " + ObjectiveSpec.Grpo.REWARDS);
@@ -137,14 +162,56 @@ public final class SampleCommand implements Callable<Integer> {
                 rewardCommand,
                 false,
                 false);
-        SamplePrompts read = SampledAnswers.isOfEarlierRelease(out)
-                ? SamplePrompts.readAsEarlierRelease(prompts, rewardSpec)
-                : SamplePrompts.read(prompts, columns.byRole(), rewardSpec);
-        read.report().forEach(spec.commandLine().getErr()::println);
-        List<SamplePrompts.Row> rows = read.rows();
-        sampling.check();
+        List<SamplePrompts.Row> rows = rows(
+                SampledAnswers.isOfEarlierRelease(out)
+                        ? SamplePrompts.readAsEarlierRelease(prompts, rewardSpec)
+                        : SamplePrompts.read(prompts, columns.byRole(), rewardSpec));
         ModelConventions conventions = conventions();
         Sampling samplingSettings = sampling.of(conventions.sampling());
+        try (LanguageModel languageModel = recordAndLoad(samplingSettings, Optional.empty())) {
+            new RejectionSampler(
+                            languageModel,
+                            conventions.tokenizer().orElse(model.path()),
+                            new RejectionSampler.Settings(completions, maxNewTokens, samplingSettings, rewardSpec),
+                            this::printWarning)
+                    .write(rows, out, (done, line) -> printProgress(done, rows.size(), line));
+        }
+    }
+
+    private void sampleEpisodes() throws IOException {
+        if (spec.commandLine().getParseResult().hasMatchedOption("--reward")) {
+            if (!rewardCommand.isEmpty()) {
+                throw new CommandFailure(
+                        CommandFailure.USAGE, "--reward and --reward-command both name the program: give one of them");
+            }
+            rewardCommand = RewardArgument.words(reward, true);
+        }
+        reward = "";
+        EpisodeSettings settings = episodes.settings(rewardCommand, maxNewTokens);
+        List<SamplePrompts.Row> rows = rows(SamplePrompts.read(prompts, columns.byRole(), settings.grpo()));
+        Sampling samplingSettings = sampling.of(conventions().sampling());
+        if (samplingSettings.greedy() && completions > 1) {
+            printWarning(
+                    "decoding is greedy, so a row's episodes differ only if the environment does: give --temperature 1");
+        }
+        Consumer<String> messages = spec.commandLine().getErr()::println;
+        LiveEpisodes.capacity(settings.environment(), 1, messages);
+        try (LanguageModel languageModel = recordAndLoad(samplingSettings, Optional.of(settings))) {
+            new EpisodeSampler(languageModel, settings, completions, samplingSettings, messages)
+                    .write(rows, out, (done, line) -> printProgress(done, rows.size(), line));
+        }
+    }
+
+    private List<SamplePrompts.Row> rows(SamplePrompts read) {
+        read.report().forEach(spec.commandLine().getErr()::println);
+
+        sampling.check();
+        return read.rows();
+    }
+
+    /** Records the settings in the output folder, or checks them against it, and then loads the model. */
+    private LanguageModel recordAndLoad(Sampling samplingSettings, Optional<EpisodeSettings> settings)
+            throws IOException {
         ModelChoice choice = new ModelChoice(model.path(), tokenizer, base.folder(), Thinking.AUTO);
         new SampleSettings(
                         choice,
@@ -154,20 +221,13 @@ public final class SampleCommand implements Callable<Integer> {
                         maxNewTokens,
                         reward,
                         rewardCommand,
-                        samplingSettings)
+                        samplingSettings,
+                        settings)
                 .recordOrCheck(out)
                 .forEach(this::printWarning);
-        try (LanguageModel languageModel = LanguageModel.load(choice, device.modelDeviceOnAllCores())) {
-            languageModel.notes().forEach(spec.commandLine().getErr()::println);
-            new RejectionSampler(
-                            languageModel,
-                            conventions.tokenizer().orElse(model.path()),
-                            new RejectionSampler.Settings(completions, maxNewTokens, samplingSettings, rewardSpec),
-                            this::printWarning)
-                    .write(rows, out, (done, line) -> printProgress(done, rows.size(), line));
-        }
-        writeCorrectAnswers();
-        return 0;
+        LanguageModel loaded = LanguageModel.load(choice, device.modelDeviceOnAllCores());
+        loaded.notes().forEach(spec.commandLine().getErr()::println);
+        return loaded;
     }
 
     /** A pipe can be read only once, and its format is detected before its rows are read. */
@@ -211,7 +271,8 @@ public final class SampleCommand implements Callable<Integer> {
                     .getErr()
                     .println("warning: " + counts.cutOff() + " of " + counts.answers() + " answers were cut off, and "
                             + SampledAnswers.CORRECT + " leaves out the " + counts.correctCutOff()
-                            + " right ones among them. Raise --max-new-tokens, with another --out");
+                            + " right ones among them. Raise --max-new-tokens"
+                            + (episodes.isGiven() ? " or --turns" : "") + ", with another --out");
         }
         spec.commandLine()
                 .getOut()

@@ -25,6 +25,7 @@ import org.steelworks.ops.run.identity.InputRule;
 import org.steelworks.ops.run.identity.InputRule.Finding;
 import org.steelworks.ops.run.identity.InputRule.Verdict;
 import org.steelworks.ops.run.identity.InputRule.Version;
+import org.steelworks.ops.run.play.EpisodeSettings;
 
 /**
  * The inputs and options of {@code steel sample}, which it stores in its output folder. Inputs are known by their
@@ -40,7 +41,8 @@ record SampleSettings(
         int maxNewTokens,
         String reward,
         List<String> rewardCommand,
-        Sampling sampling) {
+        Sampling sampling,
+        Optional<EpisodeSettings> episodes) {
     private static final String FILE = "sample.json";
     private static final String MODEL = "model";
     private static final String BASE = "base";
@@ -48,6 +50,7 @@ record SampleSettings(
     private static final String PROMPTS = "prompts";
     private static final String REWARD = "reward";
     private static final String REWARD_NAME = "the reward";
+    private static final String ENVIRONMENT = "environment";
     private static final String DIGESTS = "digests";
     private static final String PROMPT_BYTES = "prompt_bytes";
 
@@ -67,6 +70,11 @@ record SampleSettings(
             JsonNode saved = JSON.readTree(Files.readAllBytes(file));
             if (!options(saved).equals(options(settings))) {
                 throw refusal(out, "that were generated with " + options(saved) + ", not with " + options(settings));
+            }
+            if (!saved.path(ENVIRONMENT).equals(settings.path(ENVIRONMENT))) {
+                warnings.add("the episodes in " + out + " were played against "
+                        + saved.path(ENVIRONMENT).asText() + ". If "
+                        + settings.path(ENVIRONMENT).asText() + " is another environment, choose another folder");
             }
             for (Finding finding : compareInputs(saved, settings, digests)) {
                 if (finding.verdict() == Verdict.EDITED && finding.name().equals(REWARD_NAME)) {
@@ -103,6 +111,8 @@ record SampleSettings(
         settings.put(REWARD, rewardCommand.isEmpty() ? reward : String.join(" ", rewardCommand));
         settings.put("sampling", sampling.toString());
         columns.forEach((role, column) -> settings.put(role.name().toLowerCase(Locale.ROOT) + "_column", column));
+        episodes.ifPresent(given -> given.options()
+                .forEach(settings.put(ENVIRONMENT, given.environment().url())::put));
         settings.put(PROMPT_BYTES, Files.size(prompts));
         ObjectNode known = settings.putObject(DIGESTS);
         digests.model(location(model.path()), model.base()).ifPresent(digest -> known.put(MODEL, digest));
@@ -121,7 +131,8 @@ record SampleSettings(
 
     /** The settings that are compared as they are. */
     private static JsonNode options(JsonNode settings) {
-        return settings.<ObjectNode>deepCopy().remove(List.of(MODEL, BASE, PROMPTS, REWARD, DIGESTS, PROMPT_BYTES));
+        return settings.<ObjectNode>deepCopy()
+                .remove(List.of(MODEL, BASE, PROMPTS, REWARD, ENVIRONMENT, DIGESTS, PROMPT_BYTES));
     }
 
     private List<Finding> compareInputs(JsonNode saved, JsonNode current, ContentDigests digests) {

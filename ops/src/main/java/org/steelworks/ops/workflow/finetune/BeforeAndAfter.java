@@ -195,13 +195,13 @@ record BeforeAndAfter(
         return answer.isBlank() && !text.isBlank() ? "(only reasoning, no answer)" : truncateForDisplay(answer);
     }
 
-    private static String truncateForDisplay(String text) {
+    static String truncateForDisplay(String text) {
         String line = InputReport.escapeControlCharacters(text.strip());
         String truncated = DisplayWidth.NARROW.truncate(line, TEXT_COLUMNS);
         return truncated.length() < line.length() ? truncated + "…" : line;
     }
 
-    private static String decimal(double value) {
+    static String decimal(double value) {
         return String.format(Locale.ROOT, "%.3f", value);
     }
 

@@ -18,6 +18,7 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.ops.run.export.ModelExporter;
+import org.steelworks.ops.workflow.finetune.episode.HeldOutEpisodes;
 import org.steelworks.ops.workflow.train.LocalDevices;
 import org.steelworks.ops.workflow.train.RecipeSteps;
 import org.steelworks.ops.workflow.train.RunRecord;
@@ -37,6 +38,9 @@ public final class Finetune {
 
     /** The starting model's answers, or null until {@link #beforeTraining}. */
     private HeldOutAnswers before;
+
+    /** With an environment, they take the place of the answers. */
+    private HeldOutEpisodes episodesBefore;
 
     private Optional<HeldOutAnswers> teacher = Optional.empty();
     private List<String> resumeOverrides = List.of();
@@ -145,6 +149,11 @@ public final class Finetune {
         Recipe recipe = readRecipe();
         console.download(recipe);
         RunSpec.Training run = recipe.training();
+        if (EpisodeTrials.appliesTo(run)) {
+            episodesBefore =
+                    new EpisodeTrials(folder, run).before(console, LocalDevices.forInference(run), request.seconds());
+            return recipe;
+        }
         HeldOutQuestions questions = new HeldOutQuestions(folder, run);
         before = questions.initialAnswers(console, LocalDevices.forInference(run), request.seconds());
         teacher = questions.teacherAnswers(console, LocalDevices.forInference(run), before);
@@ -176,14 +185,23 @@ public final class Finetune {
                 best.deleteOtherCheckpoints(folder.run(), run);
             }
         }
-        List<ExampleSplit.Question> questions = new HeldOutQuestions(folder, run).read();
+
         Path model =
                 HeldOutQuestions.keepsFourBits(run, LocalDevices.forInference(run)) ? checkpoint(best) : folder.model();
-        HeldOutAnswers after = before.generateAfterTraining(model, run, questions);
-        FinetuneReport report = new FinetuneReport(
-                run, best, BeforeAndAfter.of(best, run, questions, before, after, teacher), request.teacher());
+        FinetuneReport report = new FinetuneReport(run, best, compare(model, run, best), request.teacher());
         OutputFolder.publish(folder.summary(), report.json().toPrettyString() + "\n");
         return report;
+    }
+
+    private HeldOutReport compare(Path model, RunSpec.Training run, BestStep best)
+            throws IOException, InterruptedException {
+        if (EpisodeTrials.appliesTo(run)) {
+            return new HeldOutReport.OfEpisodes(
+                    episodesBefore, new EpisodeTrials(folder, run).after(model, episodesBefore, console));
+        }
+        List<ExampleSplit.Question> questions = new HeldOutQuestions(folder, run).read();
+        HeldOutAnswers after = before.generateAfterTraining(model, run, questions);
+        return HeldOutReport.OfAnswers.of(run, BeforeAndAfter.of(best, run, questions, before, after, teacher));
     }
 
     private Path checkpoint(BestStep best) throws IOException {

@@ -3,7 +3,10 @@ package org.steelworks.ops.workflow.finetune;
 /** The hyperparameters from which {@code steel finetune} derives a recipe. */
 final class FinetuneDefaults {
     static final int RANK = 16;
-    static final int ALPHA = 32;
+    /** The rank at which the rate for episodes was measured. */
+    static final int EPISODE_RANK = 8;
+
+    static final int ALPHA_PER_RANK = 2;
 
     /** The hidden size to which the learning rates refer. */
     static final double BASE_HIDDEN_SIZE = 576;
@@ -18,6 +21,12 @@ final class FinetuneDefaults {
     static final double GRPO_LORA_RATE_FACTOR = 1.0 / 2;
 
     static final double DPO_AND_GRPO_FULL_RATE_FACTOR = 1.0 / 10;
+    /**
+     * Gives 4e-5 for a width of 1,024. Granite 4.0 350M learnt to use a tool at that rate, and stopped answering after one step at 3e-4.
+     */
+    static final double EPISODE_LORA_RATE_FACTOR = 0.088;
+
+    static final double EPISODE_FULL_RATE_FACTOR = 1.0 / 40;
     static final double WEIGHT_DECAY = 0;
     static final double GRAD_CLIP = 1;
 
@@ -25,6 +34,9 @@ final class FinetuneDefaults {
 
     /** The step count cannot be corrected during the decay, so a longer decay makes the end time less exact. */
     static final double DECAY_FRACTION = 0.5;
+
+    /** A run of episodes has few steps at a low rate, so it keeps that rate for longer. */
+    static final double EPISODE_DECAY_FRACTION = 0.2;
 
     static final double FINAL_RATE_FACTOR = 0.02;
 
@@ -46,8 +58,17 @@ final class FinetuneDefaults {
     static final int GRPO_EPOCHS = 10;
     static final int DOCUMENT_EPOCHS = 2;
 
+    /** The limit of a run's tasks if each epoch gives its rows other seeds. */
+    static final int ENDLESS_TASKS = 100_000;
+
+    static final int MIN_VALIDATION_EPISODES = 32;
+
     static final double DPO_BETA = 0.1;
     static final double DPO_SFT_WEIGHT = 0.5;
 
     private FinetuneDefaults() {}
+
+    static int rank(boolean hasEpisodes) {
+        return hasEpisodes ? EPISODE_RANK : RANK;
+    }
 }

@@ -1,8 +1,8 @@
 package org.steelworks.ops.workflow.finetune;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,21 +17,20 @@ import org.steelworks.ops.workflow.text.ShellArgument;
 public final class FinetuneReport {
     private final RunSpec.Training run;
     private final BestStep best;
-    private final BeforeAndAfter result;
-    private final TaskReport task;
+    private final HeldOutReport result;
     private final String teacherName;
 
     /** @param teacherName the teacher as the user named it */
-    FinetuneReport(RunSpec.Training run, BestStep best, BeforeAndAfter result, String teacherName) throws IOException {
+    FinetuneReport(RunSpec.Training run, BestStep best, HeldOutReport result, String teacherName) {
         this.teacherName = teacherName;
         this.run = run;
         this.best = best;
         this.result = result;
-        this.task = TaskReport.of(run, result.questions(), result.before(), result.after(), result.teacher());
     }
 
     JsonNode json() {
-        ObjectNode summary = task.json().put("step", best.step()).put("steps", best.lastStep());
+        ObjectNode summary =
+                JsonNodeFactory.instance.objectNode().put("step", best.step()).put("steps", best.lastStep());
         run.train().distill().ifPresent(distill -> summary.putObject("distill")
                 .put("teacher", teacherName)
                 .put("weight", distill.weight())
@@ -50,20 +49,13 @@ public final class FinetuneReport {
     public List<String> lines(Path out, String columnOptions) {
         List<String> lines = new ArrayList<>(List.of(""));
         lines.addAll(result.lines());
-        lines.addAll(task.lines());
-        lines.add("");
-        if (run.traits().hasTeacher()) {
-            result.teacherVerdict().ifPresent(lines::add);
-            if (run.kind().isFineTuning()) {
-                result.endWarning().ifPresent(lines::add);
-            }
-        }
+
         lines.add("The model is in " + out.resolve("model") + ", and all measured answers are in "
                 + out.resolve("summary.json") + ".");
         lines.add("It is step " + best.step() + " of " + best.lastStep()
                 + (Double.isNaN(best.score()) ? "" : ", which did best on the held-out data")
                 + ". For other exports, such as GGUF, give steel export " + best.name(out.resolve("run")));
-        if (!result.after().classes().isEmpty()) {
+        if (result.hasClasses()) {
             lines.addAll(classHints(out, columnOptions));
         }
         if (run.train().device() == TrainSpec.Device.CUDA) {

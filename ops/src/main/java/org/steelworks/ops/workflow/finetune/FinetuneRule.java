@@ -102,6 +102,7 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
      * @param heldOutLengths the token counts of the held-out examples, ascending; empty for documents
      * @param sampled whether the student samples answers for a teacher. The lengths then include those answers
      * @param packable whether a row may hold several examples
+     * @param episodes null without an environment
      */
     record Data(
             RunKind kind,
@@ -112,7 +113,8 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
             int sharedPrefix,
             List<Integer> heldOutLengths,
             boolean sampled,
-            boolean packable) {
+            boolean packable,
+            Episodes episodes) {
         Data(
                 RunKind kind,
                 long examples,
@@ -121,7 +123,7 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
                 double answerTokens,
                 int sharedPrefix,
                 List<Integer> heldOutLengths) {
-            this(kind, examples, heldOut, lengths, answerTokens, sharedPrefix, heldOutLengths, false, true);
+            this(kind, examples, heldOut, lengths, answerTokens, sharedPrefix, heldOutLengths, false, true, null);
         }
 
         Data(RunKind kind, long examples, long heldOut, List<Integer> lengths, double answerTokens) {
@@ -134,7 +136,35 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
 
         Data withoutPacking() {
             return new Data(
-                    kind, examples, heldOut, lengths, answerTokens, sharedPrefix, heldOutLengths, sampled, false);
+                    kind,
+                    examples,
+                    heldOut,
+                    lengths,
+                    answerTokens,
+                    sharedPrefix,
+                    heldOutLengths,
+                    sampled,
+                    false,
+                    episodes);
+        }
+
+        /** The only length is then the limit of a prompt. */
+        Data withEpisodes(Episodes facts) {
+            return new Data(
+                    kind,
+                    examples,
+                    heldOut,
+                    lengths,
+                    answerTokens,
+                    sharedPrefix,
+                    heldOutLengths,
+                    sampled,
+                    packable,
+                    facts);
+        }
+
+        boolean hasEpisodes() {
+            return episodes != null;
         }
 
         /** Gives each example room for a sampled answer in place of its own, as far as the context allows. */
@@ -152,13 +182,22 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
                     sharedPrefix,
                     grow.apply(heldOutLengths),
                     true,
-                    false);
+                    false,
+                    episodes);
         }
 
         int lengthQuantile(double quantile) {
             return lengths.get((int) Math.ceil(quantile * lengths.size()) - 1);
         }
     }
+
+    /**
+     * The properties of an environment.
+     *
+     * @param groupsAtOnce how many groups of episodes it holds
+     * @param hasEndlessTasks whether each epoch gives the rows other seeds
+     */
+    record Episodes(int groupsAtOnce, boolean hasEndlessTasks) {}
 
     /**
      * The settings that determine a step's time and memory.
@@ -245,8 +284,8 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
 
     /** @param method never {@link Method#AUTO} */
     private record MethodChoice(Method method, String reason) {
-        String name() {
-            String lora = "LoRA of rank " + FinetuneDefaults.RANK;
+        String name(int rank) {
+            String lora = "LoRA of rank " + rank;
             return method == Method.FULL
                     ? "full training"
                     : method == Method.LORA ? lora : "Q" + lora + ", on weights in 4 bits";
@@ -291,7 +330,7 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
         shape = withinTime(machine, shape, seconds);
         double secondsPerStep = machine.stepSeconds(shape);
         long maxSteps = maxSteps(shape);
-        long usefulSteps = Math.min(FinetuneDefaults.MIN_STEPS, maxSteps);
+        long usefulSteps = Math.min(data.hasEpisodes() ? MIN_ROLLOUT_STEPS : FinetuneDefaults.MIN_STEPS, maxSteps);
         // A larger budget also spends more on answers.
         long usefulMinutes = (long) Math.ceil(
                 (usefulSteps * secondsPerStep + overheadSeconds) / (USABLE_FRACTION - 2 * EVAL_TIME_FRACTION) / 60);
@@ -352,6 +391,13 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
                 checkpointSeconds);
     }
 
+    /** Whether the run validates. The best step by the rewards of a few episodes would be an arbitrary one. */
+    boolean validates(ValidationPlan validation, StepConfig shape) {
+        return !data.hasEpisodes()
+                || Math.min(data.heldOut(), (long) validation.batches() * shape.microBatch())
+                        >= FinetuneDefaults.MIN_VALIDATION_EPISODES;
+    }
+
     /**
      * Returns GRPO's sampling temperature.
      *
@@ -389,6 +435,9 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
 
     /** Returns the sequence length that covers all examples except long outliers, which would slow down every step. */
     int maxLength() {
+        if (data.hasEpisodes()) {
+            return data.lengths().get(0);
+        }
         if (data.lengthQuantile(0.5) > model.contextLength()) {
             throw new IllegalArgumentException(format(
                     "most examples are longer than the model's context of %,d tokens (the median is %,d): shorten or"
@@ -425,6 +474,9 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
 
     /** Limits the epochs, so that the model does not memorize the examples. */
     private int maxEpochs() {
+        if (data.hasEpisodes() && data.episodes().hasEndlessTasks()) {
+            return (int) Math.max(FinetuneDefaults.GRPO_EPOCHS, FinetuneDefaults.ENDLESS_TASKS / data.examples());
+        }
         if (data.sampled()) {
             return FinetuneDefaults.GRPO_EPOCHS;
         }
@@ -441,7 +493,7 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
         int minBatch =
                 switch (data.kind()) {
                     case PRETRAIN -> 1;
-                    case GRPO -> 2;
+                    case GRPO -> data.hasEpisodes() ? 1 : 2;
                     default ->
                         totalExamples < FinetuneDefaults.MIN_BATCH * FinetuneDefaults.MIN_STEPS
                                 ? FinetuneDefaults.MIN_BATCH / 2
@@ -501,11 +553,21 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
             preferredShapes = longPrefixShapes(lora, batchSize, machine.gpus());
         }
         return Stream.concat(preferredShapes, Stream.of(shape(lora, batchSize, 1, true), minMemoryShape(trained)))
-                .map(shape -> shape.withBaseOf(trained))
+                .map(shape -> withinCapacity(shape, machine.gpus()).withBaseOf(trained))
                 .map(machine::withUserBatch)
                 .filter(shape -> fits(machine, shape))
                 .findFirst()
                 .orElseThrow(() -> outOfMemoryError(machine, trained, false));
+    }
+
+    /** The micro-batches of all workers share the environment's sessions. */
+    private StepConfig withinCapacity(StepConfig shape, int gpus) {
+        if (!data.hasEpisodes()) {
+            return shape;
+        }
+        int groups = Integer.highestOneBit(Math.max(1, data.episodes().groupsAtOnce() / Math.max(1, gpus)));
+        int microBatch = Math.min(shape.microBatch(), groups);
+        return shape.withBatch(gpus == 0 ? shape.rows() : shape.rows() / shape.microBatch() * microBatch, microBatch);
     }
 
     private boolean hasLongPrefix() {
@@ -637,8 +699,11 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
         double loraLrFactor = data.kind().hasRewards()
                 ? FinetuneDefaults.GRPO_LORA_RATE_FACTOR
                 : FinetuneDefaults.DPO_LORA_RATE_FACTOR;
-        double learningRate = supervisedRate
-                * (supervised ? 1 : lora ? loraLrFactor : FinetuneDefaults.DPO_AND_GRPO_FULL_RATE_FACTOR);
+        double factor = supervised ? 1 : lora ? loraLrFactor : FinetuneDefaults.DPO_AND_GRPO_FULL_RATE_FACTOR;
+        if (data.hasEpisodes()) {
+            factor = lora ? FinetuneDefaults.EPISODE_LORA_RATE_FACTOR : FinetuneDefaults.EPISODE_FULL_RATE_FACTOR;
+        }
+        double learningRate = supervisedRate * factor;
         return new BigDecimal(learningRate).round(new MathContext(2)).doubleValue();
     }
 
@@ -646,7 +711,8 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
             MethodChoice methodChoice, StepConfig shape, long steps, boolean endsEarly, double secondsPerStep) {
         double epochs = steps * examples(shape) / data.examples();
         List<String> lines = new ArrayList<>();
-        lines.add("Method: " + methodChoice.name() + ", because " + methodChoice.reason());
+        lines.add("Method: " + methodChoice.name(FinetuneDefaults.rank(data.hasEpisodes())) + ", because "
+                + methodChoice.reason());
         if (shape.upperLayersOnly()) {
             lines.add("Layers: only the upper half is adapted, so that more examples fit into the time");
         }

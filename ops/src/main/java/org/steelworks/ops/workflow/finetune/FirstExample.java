@@ -1,8 +1,10 @@
 package org.steelworks.ops.workflow.finetune;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.steelworks.data.finetune.example.ExampleSplit;
@@ -24,6 +26,19 @@ final class FirstExample {
 
     static List<String> ofPrompts(ExampleLengths measured) {
         return lines("The first prompt as the model will see it:", measured.firstExample());
+    }
+
+    /** @param tools in the format of OpenAI's API */
+    static List<String> ofEpisode(String prompt, JsonNode tools) {
+        List<String> names = new ArrayList<>();
+        tools.forEach(tool -> names.add(tool.path("function").path("name").asText()));
+        String offered = names.isEmpty()
+                ? "none, so each answer is a move"
+                : InputReport.escapeControlCharacters(shortened(String.join(", ", names)));
+        return Stream.concat(
+                        Stream.of("Tools:  " + offered),
+                        lines("The first prompt as the model will see it:", List.of(prompt)).stream())
+                .toList();
     }
 
     static List<String> ofDocuments(DocumentSplit split) throws IOException {

@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.function.DoubleSupplier;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.ops.workflow.finetune.episode.HeldOutEpisodes;
 import org.steelworks.ops.workflow.train.LocalDevices;
 
 /** Lets the starting model and the teacher answer the held-out questions while a run is planned. */
@@ -32,6 +33,14 @@ final class ModelTrials {
                 .initialAnswers(reader.console(), device(run), reader.request().seconds());
         answerSeconds += clock.getAsDouble() - start;
         return answers;
+    }
+
+    HeldOutEpisodes initialEpisodes(RunSpec.Training run) throws IOException {
+        double start = clock.getAsDouble();
+        HeldOutEpisodes episodes = new EpisodeTrials(reader.folder(), run)
+                .before(reader.console(), device(run), reader.request().seconds());
+        answerSeconds += clock.getAsDouble() - start;
+        return episodes;
     }
 
     /** Returns empty if this machine cannot try both models. */

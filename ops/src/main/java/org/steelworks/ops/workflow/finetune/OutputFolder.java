@@ -53,6 +53,11 @@ record OutputFolder(Path dir) {
         return split().resolve("before.json");
     }
 
+    /** The file with the initial model's held-out episodes. */
+    Path initialEpisodesFile() {
+        return split().resolve("episodes.json");
+    }
+
     /** The file with the teacher's answers to the same questions. */
     Path teacherAnswersFile() {
         return split().resolve("teacher.json");

@@ -52,7 +52,11 @@ record PlanWriter(DraftReader reader, StepCosts costs, boolean local, DoubleSupp
         long maxSteps = corrected ? Math.max(steps, rule.maxSteps(shape)) : steps;
         chosen = chosen.with("train.schedule.name", "wsd")
                 .with("train.schedule.warmup_steps", (long) (FinetuneDefaults.WARMUP_FRACTION * steps))
-                .with("train.schedule.decay_fraction", FinetuneDefaults.DECAY_FRACTION)
+                .with(
+                        "train.schedule.decay_fraction",
+                        rule.data().hasEpisodes()
+                                ? FinetuneDefaults.EPISODE_DECAY_FRACTION
+                                : FinetuneDefaults.DECAY_FRACTION)
                 // Only fine-tuning recipes accept 0 for the last step.
                 .with("train.schedule.decay_steps", run.kind().isFineTuning() ? 0 : steps)
                 .with(
@@ -63,7 +67,7 @@ record PlanWriter(DraftReader reader, StepCosts costs, boolean local, DoubleSupp
                                 FinetuneDefaults.FINAL_RATE_FACTOR
                                         * run.train().optimizer().lr()))
                 .with("train.seed", 3407)
-                .with("train.validate_every", interval)
+                .with("train.validate_every", rule.validates(validation, shape) ? interval : 0)
                 .with("train.validate_batches", validation.batches())
                 .with("checkpoint.every_minutes", shape.lora() ? 2 : 10)
                 .with(

@@ -8,6 +8,7 @@ import java.io.Writer;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -65,6 +66,7 @@ final class Planner {
     private final DocumentReader documents;
     private final ModelTrials trials;
     private final TeacherPlanner teacherPlanner;
+    private final EpisodePlanner episodes;
     private final Consumer<String> log;
     private final DoubleSupplier clock;
     private RecipeDraft draft = new RecipeDraft();
@@ -109,6 +111,7 @@ final class Planner {
                         .toList());
         this.trials = new ModelTrials(reader, local, clock);
         this.teacherPlanner = new TeacherPlanner(reader, trials);
+        this.episodes = new EpisodePlanner(reader, trials);
         this.log = console::println;
         this.documents = new DocumentReader(request.reading(), log);
     }
@@ -121,6 +124,9 @@ final class Planner {
             log.accept("Data:   plain text, so continued pretraining");
             teacherPlanner.checkForDocuments(draft);
             FirstExample.ofDocuments(split).forEach(log);
+        } else if (request.hasEnvironment()) {
+            splitTasks(layout);
+            episodes.measurePrompts(sampleRecipe().training(), List.of(SAMPLE));
         } else {
             ExampleSplit split = splitExamples(layout);
             Recipe recipe = sampleRecipe();
@@ -135,8 +141,10 @@ final class Planner {
 
     private DataLayout detectLayout() throws IOException {
         List<Path> data = console.localData(request.data(), DataPart.Kind.TRAIN, folder.split());
-        DataLayout layout =
-                documents.detect(data, request.columns(), !request.reward().isEmpty());
+        // The rows of an environment need no text from which to detect their columns.
+        DataLayout layout = request.hasEnvironment()
+                ? new DataLayout(data, DataLayout.Content.QUESTIONS, request.columns())
+                : documents.detect(data, request.columns(), !request.reward().isEmpty());
         barePrompts = request.hasTeacher() && layout.hasOnlyPrompts();
         if (barePrompts) {
             layout = documents.detect(data, request.columns(), true);
@@ -161,7 +169,9 @@ final class Planner {
     /** Writes the data and the recipe. */
     void plan() throws Exception {
         DataLayout layout = detectLayout();
-        FinetuneRule rule = kind == RunKind.PRETRAIN ? prepareDocuments(layout, validation()) : prepareExamples(layout);
+        FinetuneRule rule = kind == RunKind.PRETRAIN
+                ? prepareDocuments(layout, validation())
+                : request.hasEnvironment() ? prepareEpisodes(layout) : prepareExamples(layout);
         StepCosts costs = costs();
         long teacherParameters = teacher.map(TeacherRule::parameters).orElse(0L);
         double startupSeconds = OverheadPlan.seconds(
@@ -173,7 +183,7 @@ final class Planner {
         Recipe initialRecipe = reader.read(costs.draftForShape(choice.shape()));
         requireDisk(initialRecipe.training());
         console.download(initialRecipe);
-        if (local) {
+        if (local && !request.hasEnvironment()) {
             // All input is validated by now.
             console.note("Answering held-out questions with the starting model"
                     + (request.hasTeacher() ? " and the teacher" : ""));
@@ -195,8 +205,11 @@ final class Planner {
                     + (hardware.hasGpus() ? "an assumed speed of the GPUs" : "workers with this machine's CPU")
                     + "; the cluster may be faster or slower.");
         }
-        if (!request.settings().isEmpty()) {
-            log.accept("Your settings replace these choices: " + String.join(", ", request.settings()));
+        List<String> replacing = request.settings().stream()
+                .filter(setting -> !setting.startsWith("grpo.environment."))
+                .toList();
+        if (!replacing.isEmpty()) {
+            log.accept("Your settings replace these choices: " + String.join(", ", replacing));
         }
         if (!request.setsLength()) {
             choice.timeWarnings().forEach(log);
@@ -236,7 +249,7 @@ final class Planner {
     }
 
     private RunKind kind(DataLayout.Content content) {
-        if (request.reward().isEmpty()) {
+        if (request.reward().isEmpty() && !request.hasEnvironment()) {
             return switch (content) {
                 case DOCUMENTS -> RunKind.PRETRAIN;
                 case PAIRS -> RunKind.DPO;
@@ -310,7 +323,10 @@ final class Planner {
                         layout,
                         validation(),
                         kind,
-                        ReferenceAnswerCheck.named(String.join(" ", request.reward())),
+                        request.hasEnvironment()
+                                ? ReferenceAnswerCheck.forEpisodes(
+                                        !request.reward().isEmpty())
+                                : ReferenceAnswerCheck.named(String.join(" ", request.reward())),
                         folder.split());
         draft = draft.withPath("data.train", OutputFolder.SPLIT + "/" + ExampleSplit.TRAIN)
                 .withPath("data.validation", OutputFolder.SPLIT + "/" + ExampleSplit.HELD_OUT);
@@ -353,6 +369,36 @@ final class Planner {
         teacherPlanner.check(recipe);
         draft = draft.with("data.template", recipe.training().examples().template());
         return recipe;
+    }
+
+    /** Splits the rows of an environment, and checks that it answers before anything is downloaded. */
+    private ExampleSplit splitTasks(DataLayout layout) throws IOException {
+        ExampleSplit split = splitExamples(layout);
+        split.report().forEach(log);
+        log.accept(String.format(
+                Locale.ROOT,
+                "Data:   tasks of an environment, so %s; %,d to train on and %,d held out",
+                kind,
+                split.train(),
+                split.heldOut()));
+        draft = draft.with(
+                "grpo.completions",
+                episodes.groupSize(measuringRecipe(ExampleSplit.TRAIN).training(), hardware.hasGpus()));
+        return split;
+    }
+
+    private FinetuneRule prepareEpisodes(DataLayout layout) throws IOException {
+        ExampleSplit split = splitTasks(layout);
+        Recipe recipe = sampleRecipe();
+        RunSpec.Training run = recipe.training();
+        IntSummaryStatistics prompts = episodes.measurePrompts(run, List.of(SAMPLE, ExampleSplit.HELD_OUT));
+        chooseDevice(run);
+        requireMemory(run);
+        console.download(recipe);
+        hasUntrainedTokens = UntrainedTokens.of(run).isPresent();
+        FinetuneRule rule = rule(run, true, episodes.data(run, split, prompts));
+        apply(episodes.chooseLength(draft, rule, prompts, rule.quantizes(costsOfShortAnswers())));
+        return rule;
     }
 
     private FinetuneRule prepareExamples(DataLayout layout) throws IOException {
@@ -494,9 +540,12 @@ final class Planner {
             draft = draft.with("grpo.completions", COMPLETIONS)
                     .with("grpo.entropy", 0.0)
                     .with("grpo.kl", 0.0);
-            draft = builtIn
-                    ? draft.with("grpo.reward.name", request.reward().get(0))
-                    : draft.with("grpo.reward.command", JSON.valueToTree(request.reward()));
+            if (builtIn) {
+                draft = draft.with("grpo.reward.name", request.reward().get(0));
+            } else if (!request.reward().isEmpty()) {
+                draft = draft.with("grpo.reward.command", JSON.valueToTree(request.reward()))
+                        .with("grpo.reward.record", true);
+            }
         }
     }
 

@@ -6,6 +6,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.data.read.input.CorpusOptions;
 import org.steelworks.data.read.record.TextField;
@@ -46,6 +47,15 @@ public record Request(
             double minutes,
             List<String> settings) {
         this(model, data, validation, columns, reward, method, minutes, settings, CorpusOptions.DEFAULT, "");
+    }
+
+    boolean hasEnvironment() {
+        return namesEnvironment(settings);
+    }
+
+    /** Whether recipe overrides give the URL of an environment. */
+    public static boolean namesEnvironment(List<String> settings) {
+        return settings.stream().anyMatch(setting -> setting.startsWith(FixedRecipeKeys.ENVIRONMENT_URL + "="));
     }
 
     boolean hasTeacher() {

@@ -72,7 +72,8 @@ record SamplingPlanner(DraftReader reader, ModelTrials trials, boolean nf4) {
     }
 
     private RunSpec.Training trialRun(RecipeDraft draft) {
-        return reader.read(nf4 ? StepCosts.withAdapter(draft, true) : draft).training();
+        return reader.read(nf4 ? StepCosts.withAdapter(draft, reader.request(), true) : draft)
+                .training();
     }
 
     private static IntSummaryStatistics lengths(Stream<HeldOutAnswers> models) {

@@ -126,7 +126,7 @@ final class StepCosts implements FinetuneRule.Machine {
             draftForShape = draftForShape.with("data.packing", shape.packed() ? "apart" : "none");
         }
         if (shape.lora()) {
-            draftForShape = withAdapter(draftForShape, shape.nf4());
+            draftForShape = withAdapter(draftForShape, reader.request(), shape.nf4());
         }
         if (cpuWorkers > 1) {
             draftForShape = draftForShape.with(
@@ -149,9 +149,10 @@ final class StepCosts implements FinetuneRule.Machine {
                 .with("cluster.workers.max", workers);
     }
 
-    static RecipeDraft withAdapter(RecipeDraft draft, boolean nf4) {
-        RecipeDraft adapted = draft.with("lora.rank", FinetuneDefaults.RANK)
-                .with("lora.alpha", FinetuneDefaults.ALPHA)
+    static RecipeDraft withAdapter(RecipeDraft draft, Request request, boolean nf4) {
+        int rank = FinetuneDefaults.rank(request.hasEnvironment());
+        RecipeDraft adapted = draft.with("lora.rank", rank)
+                .with("lora.alpha", FinetuneDefaults.ALPHA_PER_RANK * rank)
                 .with("lora.targets", "all-linear");
         return nf4 ? adapted.with("lora.base", LoraSpec.BaseFormat.NF4.key()) : adapted;
     }

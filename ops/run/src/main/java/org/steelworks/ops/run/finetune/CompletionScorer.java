@@ -28,6 +28,8 @@ import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.eval.task.reward.AnswerKey;
 import org.steelworks.eval.task.reward.RewardRule;
 import org.steelworks.ops.run.episode.ChatEpisodeFormat;
+import org.steelworks.ops.run.episode.Environment;
+import org.steelworks.ops.run.episode.EpisodeFormat;
 import org.steelworks.ops.run.episode.EpisodeJudge.Finished;
 import org.steelworks.ops.run.episode.Episodes;
 import org.steelworks.ops.run.episode.OpenEnv;
@@ -187,14 +189,18 @@ public final class CompletionScorer implements RewardFunction {
     @Override
     public Optional<EpisodePlayer> episodes() {
         if (episodes == null && settings.feedback().hasEnvironment()) {
-            episodes = new Episodes(
-                    settings,
+            return Optional.of(episodes(
                     OpenEnv.connect(settings.feedback().environment(), reason -> waitListener.accept(reason)),
-                    ChatEpisodeFormat.open(folder, tokenizer()),
-                    this::text,
-                    program == null ? null : this::scoreEpisodes);
+                    ChatEpisodeFormat.open(folder, tokenizer())));
         }
         return Optional.ofNullable(episodes);
+    }
+
+    /** Creates the player for a command that has its own connection and chat format. This object closes the environment. */
+    public EpisodePlayer episodes(Environment environment, EpisodeFormat format) {
+        episodes =
+                new Episodes(settings, environment, format, this::text, program == null ? null : this::scoreEpisodes);
+        return episodes;
     }
 
     @Override

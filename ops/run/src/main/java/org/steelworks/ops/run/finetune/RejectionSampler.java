@@ -116,9 +116,14 @@ public final class RejectionSampler {
     }
 
     private TextGenerator.Settings request(long rowIndex, int completionIndex, Set<Integer> stopTokenIds) {
-        Sampling sampling = settings.sampling();
-        long seed = (sampling.seed() * 0x9e3779b97f4a7c15L + rowIndex) * 0xbf58476d1ce4e5b9L + completionIndex;
-        return new TextGenerator.Settings(settings.maxNewTokens(), sampling.withSeed(seed), stopTokenIds);
+        return new TextGenerator.Settings(
+                settings.maxNewTokens(), samplingOf(settings.sampling(), rowIndex, completionIndex), stopTokenIds);
+    }
+
+    /** Returns the settings with the seed of one completion. */
+    public static Sampling samplingOf(Sampling sampling, long rowIndex, int completionIndex) {
+        return sampling.withSeed(
+                (sampling.seed() * 0x9e3779b97f4a7c15L + rowIndex) * 0xbf58476d1ce4e5b9L + completionIndex);
     }
 
     private void appendFinished(Deque<Pending> pending, CompletionScorer scorer, JsonLinesFile file, Listener listener)

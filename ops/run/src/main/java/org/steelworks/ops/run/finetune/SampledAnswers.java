@@ -18,6 +18,7 @@ import java.util.Set;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.reward.RewardFunction;
+import org.steelworks.eval.episode.EpisodeJson;
 import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ParsedConversation;
@@ -52,7 +53,7 @@ public final class SampledAnswers {
         try (BufferedReader lines = new BufferedReader(
                 new InputStreamReader(Files.newInputStream(out.resolve(ALL)), StandardCharsets.UTF_8))) {
             String first = lines.readLine();
-            return first != null && !JSON.readTree(first).has(MESSAGES);
+            return first != null && JSON.readTree(first).findValue(MESSAGES) == null;
         } catch (JsonProcessingException tornLine) {
             return false;
         }
@@ -124,6 +125,8 @@ public final class SampledAnswers {
     /** Writes {@link #CORRECT}. It omits a prompt's duplicates, and answers that would teach a model to stop early. */
     public static Counts writeCorrect(Path out) throws IOException {
         StringBuilder kept = new StringBuilder();
+        // Different rows may lead to the same episode.
+        Set<String> seenEpisodes = new HashSet<>();
         long answers = 0;
         long examples = 0;
         long cutOff = 0;
@@ -137,6 +140,12 @@ public final class SampledAnswers {
                 if (answer.path(CUT_OFF).asBoolean()) {
                     cutOff++;
                     correctCutOff += isCorrect(answer) ? 1 : 0;
+                } else if (isCorrect(answer) && answer.has(MESSAGES)) {
+                    String episode = EpisodeJson.toExample(answer).toString();
+                    if (seenEpisodes.add(episode)) {
+                        kept.append(episode).append('\n');
+                        examples++;
+                    }
                 } else if (isCorrect(answer) && seen.add(completion)) {
                     kept.append(example(line, completion)).append('\n');
                     examples++;

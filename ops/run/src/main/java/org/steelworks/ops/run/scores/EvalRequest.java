@@ -34,7 +34,11 @@ final class EvalRequest {
         flag(text, " --base " + spec.base(), spec.base() != null);
         flag(text, " --style " + options.style().key(), options.style() != Style.ORIGINAL);
         flag(text, " --split " + options.split(), !options.split().isEmpty());
-        flag(text, " --reward " + options.reward().name(), task == EvalTask.EXAMPLES);
+        if (options.examples().environment() == null) {
+            flag(text, " --reward " + options.reward().name(), task == EvalTask.EXAMPLES);
+        } else {
+            text.append(options.examples().environment().arguments());
+        }
         if (task == EvalTask.EXAMPLES) {
             Map<FieldRole, String> columns = options.examples().columns();
             flag(text, " --prompt " + columns.get(FieldRole.PROMPT), columns.containsKey(FieldRole.PROMPT));

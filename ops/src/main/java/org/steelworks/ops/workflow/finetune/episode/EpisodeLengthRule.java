@@ -1,0 +1,52 @@
+package org.steelworks.ops.workflow.finetune.episode;
+
+/** Chooses the token limits of a run's episodes from real prompts and from the starting model's episodes. */
+public final class EpisodeLengthRule {
+    /** The limit of the starting model's episodes, unless it has many turns. */
+    private static final int TRIAL_TOKENS = 1024;
+
+    private static final int TRIAL_TOKENS_PER_TURN = 128;
+    private static final int SPARE_TOKENS = 16;
+
+    private EpisodeLengthRule() {}
+
+    /** A longer prompt fails the run, so the limit has a wide margin. It takes at most half of the remaining context. */
+    public static int promptTokens(int longestSeen, int contextLength) {
+        return longestSeen + Math.min(longestSeen / 2 + SPARE_TOKENS, (contextLength - longestSeen) / 2);
+    }
+
+    /** Returns the limit for episodes of unknown length. */
+    public static int trialTokens(int turns, int availableTokens) {
+        return (int) Math.min(availableTokens, Math.max(TRIAL_TOKENS, (long) TRIAL_TOKENS_PER_TURN * turns));
+    }
+
+    /**
+     * Returns the limit after the prompt. It has room for all turns, because the starting model may give up early. It never
+     * exceeds the limit of the trial.
+     */
+    public static int newTokens(HeldOutEpisodes trial, int turns) {
+        double sampled = 0;
+        double replied = 0;
+        double allTurns = 0;
+        double longest = 0;
+        for (HeldOutEpisodes.Played played : trial.episodes()) {
+            sampled += played.sampledTokens();
+            replied += played.tokens() - played.sampledTokens();
+            allTurns += played.turns();
+            longest = Math.max(longest, played.tokens());
+        }
+        double turn = sampled / allTurns;
+        double replies = allTurns - trial.episodes().size();
+        double reply = replies == 0 ? turn : replied / replies;
+        double whole = Math.max(longest, turns * turn + (turns - 1) * reply);
+        return (int) Math.min(trial.newTokens(), Math.ceil(1.25 * whole) + SPARE_TOKENS);
+    }
+
+    /** Returns the typical length after the prompt, which a step's time depends on. */
+    public static int typicalTokens(HeldOutEpisodes trial) {
+        return (int) Math.ceil(trial.episodes().stream()
+                .mapToInt(HeldOutEpisodes.Played::tokens)
+                .average()
+                .orElseThrow());
+    }
+}
