@@ -41,8 +41,10 @@ public record PassShape(
             ObjectiveSpec.Grpo grpo = objective.grpo();
             int rows = grpo.completions();
             long answerTokens = (long) rows * grpo.newTokens();
-            long tokens =
-                    model.feedForward().mixesPositions() ? (long) rows * length : grpo.promptTokens() + answerTokens;
+            // An environment that ignores its seed gives each episode another prompt.
+            boolean sharesPrompt =
+                    !model.feedForward().mixesPositions() && !grpo.feedback().hasEnvironment();
+            long tokens = sharesPrompt ? grpo.promptTokens() + answerTokens : (long) rows * length;
             long rolloutBatchSize = (long) rows * RolloutRule.groupsPerBatch(model, train, grpo, train.microBatch());
             return new PassShape(
                     rows, length, tokens, answerTokens, grpo.entropy() != 0, hasReference, rolloutBatchSize);

@@ -12,6 +12,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.EnvironmentSpec;
+import org.steelworks.core.spec.FeedbackSpec;
 import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
@@ -176,6 +178,17 @@ class MemoryPlanTest {
         // pairs without.
         assertThat(planFor(dpo(true)).activations()).isEqualTo(plain.activations());
         assertThat(planFor(dpo(false)).activations()).isEqualTo(2 * plain.activations());
+    }
+
+    @Test
+    void eachEpisodeOfAnEnvironmentMayHaveItsOwnPrompt() {
+        FeedbackSpec feedback = new FeedbackSpec(
+                true, 1, List.of(), new EnvironmentSpec("http://127.0.0.1:1", 2, "", EnvironmentSpec.Total.SUM));
+        ObjectiveSpec episodes = new ObjectiveSpec(100, grpo(4, 16).grpo().withFeedback(feedback));
+
+        assertThat(PassShape.of(table.spec(), trainSpec(TrainSpec.Precision.FP32, 0), episodes, 48)
+                        .tokens())
+                .isEqualTo(4 * 48);
     }
 
     @Test

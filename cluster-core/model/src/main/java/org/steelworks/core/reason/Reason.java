@@ -49,6 +49,16 @@ public record Reason(String code, String literal, List<Reason> arguments, List<R
         return combine(List.of(this, other));
     }
 
+    /** Returns the reasons that {@link #combine} has joined, or else this one unless it is empty. */
+    public List<Reason> items() {
+        if (is(ReasonCode.LIST)) {
+            return arguments.stream()
+                    .flatMap(argument -> argument.items().stream())
+                    .toList();
+        }
+        return isEmpty() ? List.of() : List.of(this);
+    }
+
     /** Returns a copy with the detail appended, unless the detail is empty or already present. */
     public Reason withDetail(Reason detail) {
         return detail.isEmpty() || details.contains(detail)

@@ -53,16 +53,6 @@ public record AnsweredPrompt(
             parts = List.copyOf(parts);
         }
 
-        public Scored(
-                String text,
-                int tokens,
-                RewardFunction.Verdict verdict,
-                double reward,
-                double advantage,
-                boolean cutOff) {
-            this(text, tokens, verdict, reward, advantage, cutOff, List.of(), Transcript.NONE);
-        }
-
         private Scored truncatedTo(int characters) {
             Transcript kept = transcript.limitedTo(Math.max(1, characters / CHARS_PER_MESSAGE));
             int maxChars = fairLength(Stream.concat(Stream.of(text), kept.texts()), characters);
@@ -81,10 +71,6 @@ public record AnsweredPrompt(
     public AnsweredPrompt {
         rewardNames = List.copyOf(rewardNames);
         answers = List.copyOf(answers);
-    }
-
-    public AnsweredPrompt(long step, long sample, String prompt, List<Scored> answers, Reason warning) {
-        this(step, sample, prompt, "", List.of(), answers, warning);
     }
 
     /**

@@ -20,12 +20,17 @@ public record Transcript(List<Message> messages, int omitted) {
     /**
      * A message, or one tool call of a message.
      *
-     * @param role a role of OpenAI's API, or {@link #CALL}
+     * @param role a role of OpenAI's API, {@code call} or {@code reasoning}
      * @param tool the tool that is called or that replies, or empty
      * @param text the content, or the arguments of a call
      */
     public record Message(String role, String tool, String text) {
-        public static final String CALL = "call";
+        private static final String CALL = "call";
+        private static final String REASONING = "reasoning";
+
+        public boolean isFromModel() {
+            return role.equals("assistant") || role.equals(CALL) || role.equals(REASONING);
+        }
     }
 
     public Transcript {
@@ -42,7 +47,7 @@ public record Transcript(List<Message> messages, int omitted) {
             String text = content(message.path("content"));
             String reasoning = text(message.path("reasoning_content"));
             if (!reasoning.isEmpty()) {
-                messages.add(new Message("reasoning", "", reasoning));
+                messages.add(new Message(Message.REASONING, "", reasoning));
             }
             if (!text.isEmpty() || calls.isEmpty()) {
                 String tool =

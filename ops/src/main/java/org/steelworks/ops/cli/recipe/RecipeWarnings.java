@@ -124,6 +124,7 @@ public final class RecipeWarnings {
                         Stream.of(
                                         SettingsRule.checkMinimumRate(run.train()),
                                         SettingsRule.checkTeacherWeight(run.train()),
+                                        SettingsRule.checkFeedback(run),
                                         SettingsRule.checkHeldOut(run.data()))
                                 .flatMap(Optional::stream),
                         tokens(recipe).warnings().stream())

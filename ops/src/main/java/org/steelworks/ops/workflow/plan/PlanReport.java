@@ -16,6 +16,7 @@ import org.steelworks.ops.run.tokens.TokenDescription;
  * @param memoryPerWorker host memory in bytes by category, followed by the total
  * @param pace the estimated throughput and duration
  * @param paceUnknown the reason why {@code pace} is null
+ * @param replies what a GRPO run with recorded replies asks of other programs
  * @param vocabulary the tokens of a pretraining run whose shards have an index
  */
 @SnakeCase
@@ -45,6 +46,7 @@ public record PlanReport(
         long checkpointBytes,
         long checkpointsBytes,
         List<Source> sources,
+        Replies replies,
         TokenDescription vocabulary) {
     /** The batch of a fine-tuning run. Lengths are in tokens. */
     @SnakeCase
@@ -162,6 +164,21 @@ public record PlanReport(
             double validationSeconds,
             double totalSeconds,
             double overheadSeconds) {}
+
+    /**
+     * The components about an environment are null without one.
+     *
+     * @param sessionsPerWorker the episodes that a worker plays at once
+     * @param rewardCopiesPerWorker 0 without a reward program
+     */
+    @SnakeCase
+    @JsonInclude(JsonInclude.Include.NON_NULL)
+    record Replies(
+            long episodesPerStep,
+            String environment,
+            Integer turns,
+            Integer sessionsPerWorker,
+            int rewardCopiesPerWorker) {}
 
     /** A dataset with its sample count and number of epochs ({@code passes}). Unknown values are null. */
     record Source(String path, Long samples, Double passes) {}

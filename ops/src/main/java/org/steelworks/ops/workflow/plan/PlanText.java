@@ -76,6 +76,42 @@ public final class PlanText {
                 "disk",
                 size(plan.checkpointBytes()) + " per checkpoint, " + size(plan.checkpointsBytes())
                         + " with those that are kept");
+        if (plan.replies() != null) {
+            printReplies(out, plan.replies(), Math.min(plan.workers(), plan.leaves()));
+        }
+    }
+
+    private static void printReplies(PrintWriter out, PlanReport.Replies replies, int activeWorkers) {
+        if (replies.environment() != null) {
+            row(out, "environment", replies.environment() + " (not contacted)");
+            row(
+                    out,
+                    "  episodes",
+                    String.format(
+                            Locale.ROOT,
+                            "%,d per step, with a turn limit of %,d",
+                            replies.episodesPerStep(),
+                            replies.turns()));
+            row(
+                    out,
+                    "  sessions",
+                    String.format(
+                            Locale.ROOT,
+                            "the server needs %,d at once, and %,d so that no worker waits",
+                            replies.sessionsPerWorker(),
+                            (long) replies.sessionsPerWorker() * activeWorkers));
+        }
+        if (replies.rewardCopiesPerWorker() > 0) {
+            row(
+                    out,
+                    "reward program",
+                    String.format(
+                            Locale.ROOT,
+                            "%,d scores per step, %,d at once in each worker (not started)",
+                            replies.episodesPerStep(),
+                            replies.rewardCopiesPerWorker()));
+        }
+        row(out, "not estimated", "the waits for replies, the memory of other programs, and the record in replies/");
     }
 
     private static void printIdle(PrintWriter out, PlanReport.GpuIdle idle) {

@@ -13,6 +13,8 @@ import org.steelworks.core.model.HostPlan;
 import org.steelworks.core.model.IdleAdvice;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ClusterSpec;
+import org.steelworks.core.spec.EnvironmentSpec;
+import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.KernelException;
@@ -20,6 +22,7 @@ import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.plan.MemoryPlan;
 import org.steelworks.gpu.plan.NetworkPlan;
 import org.steelworks.gpu.plan.OverheadPlan;
+import org.steelworks.gpu.plan.RolloutRule;
 import org.steelworks.gpu.plan.ThroughputPlan;
 import org.steelworks.gpu.plan.TrafficPlan;
 import org.steelworks.gpu.tensor.DeviceMissingException;
@@ -133,7 +136,26 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
                 checkpointBytes,
                 checkpointBytes * checkpointsOnDisk(run, throughput),
                 epochs.sources().stream().map(RunEstimator::source).toList(),
+                replies(run),
                 vocabulary);
+    }
+
+    /** Returns null unless the run records replies. */
+    private static PlanReport.Replies replies(RunSpec.Training run) {
+        if (!run.kind().hasRewards() || !run.objective().grpo().feedback().recorded()) {
+            return null;
+        }
+        ObjectiveSpec.Grpo grpo = run.objective().grpo();
+        EnvironmentSpec environment = grpo.feedback().environment();
+        long episodes = (long) run.train().globalBatch() * grpo.completions();
+        int copies = grpo.command().isEmpty() ? 0 : grpo.feedback().copies();
+        if (environment == null) {
+            return new PlanReport.Replies(episodes, null, null, null, copies);
+        }
+        int groups = RolloutRule.groupsPerBatch(
+                run.model().spec(), run.train(), grpo, run.train().microBatch());
+        return new PlanReport.Replies(
+                episodes, environment.url(), environment.turns(), groups * grpo.completions(), copies);
     }
 
     /** @param runsHere false if this machine lacks the run's device. The other one is assumed to share memory */

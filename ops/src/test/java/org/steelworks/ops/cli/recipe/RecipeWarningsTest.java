@@ -69,7 +69,8 @@ class RecipeWarningsTest {
         "GRPO, 3e-3, 1000000, true"
     })
     void shouldWarnOfAnUnusuallyHighLearningRate(RunKind kind, double lr, long parameters, boolean warns) {
-        assertThat(SettingsRule.checkLearningRate(kind, lr, parameters, false).isPresent())
+        assertThat(SettingsRule.checkLearningRate(kind, lr, parameters, false, false)
+                        .isPresent())
                 .isEqualTo(warns);
     }
 
@@ -184,5 +185,34 @@ class RecipeWarningsTest {
         StringWriter err = new StringWriter();
         RecipeWarnings.print(read(overrides), cpus, new PrintWriter(err));
         return err.toString();
+    }
+
+    @Test
+    void shouldWarnOfALowerLoraRateInAnEnvironment() {
+        assertThat(SettingsRule.checkLearningRate(RunKind.GRPO, 3e-4, 350_000_000, true, false))
+                .isEmpty();
+        assertThat(SettingsRule.checkLearningRate(RunKind.GRPO, 2e-4, 350_000_000, true, true))
+                .isEmpty();
+        assertThat(SettingsRule.checkLearningRate(RunKind.GRPO, 3e-4, 350_000_000, true, true)
+                        .orElseThrow()
+                        .text())
+                .contains("GRPO with LoRA in an environment");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "{environment: {url: 'http://127.0.0.1:1', turns: 4}}|''",
+                "{environment: {url: 'http://127.0.0.1:1', turns: 5}}|too few for 5 turns",
+                "{reward: {command: [judge], weights: {a: 0, b: 1}}}|''",
+                "{reward: {command: [judge], weights: {a: 0}}}|every reward is 0"
+            })
+    void shouldWarnOfFeedbackThatCannotTeach(String keys, String problem) {
+        String output = warnings(
+                new Cpus(1, 1, 1), NO_WARMUP, "kind=grpo", "grpo={prompt_tokens: 32, new_tokens: 32}", "grpo=" + keys);
+
+        assertThat(output.contains("grpo.")).as(output).isEqualTo(!problem.isEmpty());
+        assertThat(output).contains(problem);
     }
 }

@@ -6,9 +6,10 @@ import java.util.stream.Stream;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reward.RewardFunction.Verdict;
+import org.steelworks.core.reward.Transcript;
 import org.steelworks.ops.run.files.Completions;
 
-/** Shows the completions of one step of a GRPO run, with a filter for step and verdict. */
+/** Shows the completions or episodes of one step of a GRPO run, with a filter for step and verdict. */
 final class CompletionsSection {
     /** The maximum number of completions on the page. */
     static final int MAX_COMPLETIONS = 40;
@@ -77,22 +78,68 @@ final class CompletionsSection {
     }
 
     private void renderPromptGroup(List<Completions.Completion> completions, String id) {
+        Completions.Completion first = completions.get(0);
         html.open("li", "class", "panel");
-        textRenderer.text(id + "-prompt", completions.get(0).prompt());
+        textRenderer.text(id + "-prompt", first.prompt());
+        if (!first.reference().isEmpty()) {
+            html.open("div", "class", "reference")
+                    .element("span", words.translate("answers.reference"), "class", "note");
+            textRenderer.text(id + "-reference", first.reference());
+            html.close("div");
+        }
         html.open("dl", "class", "answers");
         for (int i = 0; i < completions.size(); i++) {
             Completions.Completion completion = completions.get(i);
-            html.open("div").open("dt").raw(words.verdictBadge(completion.verdict()));
-            String rewardText = words.translate(
-                    "answers.worth",
-                    Words.number(completion.reward(), 2),
-                    Words.number(completion.advantage(), 2),
-                    Words.count(completion.tokens()));
-            html.element("span", " " + rewardText, "class", "note").close("dt").open("dd");
-            textRenderer.text(id + "-" + i, completion.text());
+            html.open("div");
+            renderScore(completion);
+            html.open("dd");
+            if (completion.transcript().messages().isEmpty()) {
+                textRenderer.text(id + "-" + i, completion.text());
+            } else {
+                renderTranscript(completion.transcript(), id + "-" + i);
+            }
             html.close("dd").close("div");
         }
         html.close("dl").close("li");
+    }
+
+    private void renderScore(Completions.Completion completion) {
+        html.open("dt").raw(words.verdictBadge(completion.verdict()));
+        if (completion.cutOff() && !completion.verdict().equals(Verdict.CUT_OFF.key())) {
+            html.raw(words.verdictBadge(Verdict.CUT_OFF.key()));
+        }
+        String rewardText = words.translate(
+                "answers.worth",
+                Words.number(completion.reward(), 2),
+                Words.number(completion.advantage(), 2),
+                Words.count(completion.tokens()));
+        html.element("span", " " + rewardText, "class", "note");
+        completion.rewards().forEach((name, value) -> html.element("code", name + " " + Words.number(value, 2)));
+        html.close("dt");
+    }
+
+    private void renderTranscript(Transcript transcript, String id) {
+        List<Transcript.Message> messages = transcript.messages();
+        html.open("ol", "class", "turns");
+        for (int i = 0; i < messages.size(); i++) {
+            if (i == messages.size() - 1 && transcript.omitted() > 0) {
+                html.element(
+                        "li", words.translate("answers.omitted", Words.count(transcript.omitted())), "class", "note");
+            }
+            Transcript.Message message = messages.get(i);
+            html.open("li", "class", message.isFromModel() ? "own" : null);
+            html.open("div", "class", "speaker")
+                    .open("span")
+                    .raw(words.name("turn", message.role()))
+                    .close("span");
+            if (!message.tool().isEmpty()) {
+                html.element("code", message.tool());
+            }
+            html.close("div");
+            textRenderer.text(id + "-" + i, message.text());
+            html.close("li");
+        }
+        html.close("ol");
     }
 
     /** The form is outside any section, so that live updates do not reset the selection. */

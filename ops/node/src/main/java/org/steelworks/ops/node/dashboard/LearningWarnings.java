@@ -9,6 +9,7 @@ import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.RunInputCopies;
@@ -43,7 +44,9 @@ record LearningWarnings(Html html, Words words) {
                     kind,
                     Double.parseDouble(values.getOrDefault("train.optimizer.lr", "0")),
                     ParameterTable.of(model).elements(),
-                    !values.getOrDefault("lora.rank", "0").equals("0"));
+                    !values.getOrDefault("lora.rank", "0").equals("0"),
+                    !values.getOrDefault(FixedRecipeKeys.ENVIRONMENT_URL, "null")
+                            .equals("null"));
         } catch (IOException | RecipeException e) {
             // A resume of the run reports what is wrong with its recipe.
             LoggerFactory.getLogger(LearningWarnings.class).debug("The recipe in {} cannot be read", dir, e);

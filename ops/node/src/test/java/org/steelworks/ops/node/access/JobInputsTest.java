@@ -50,6 +50,8 @@ class JobInputsTest {
                         List.of("s3://corpus/open/"),
                         AccessSettings.TRACKERS,
                         List.of("https://MLflow.example/team/"),
+                        AccessSettings.ENVIRONMENTS,
+                        List.of("https://Games.example/rooms/"),
                         AccessSettings.REWARD_COMMANDS,
                         List.of(List.of("sh", "/opt/filters/quality.sh")),
                         AccessSettings.HUB_MODELS,
@@ -131,6 +133,55 @@ class JobInputsTest {
                         .hasMessageContaining(UNAUTHORIZED_INPUT_MESSAGE);
             }
         }
+    }
+
+    private String episodeRecipe(String url) {
+        return "{kind: grpo, model: {init: %s}, data: {train: [{path: %s/rows}]}, train: {global_batch: 1}, grpo: {environment: {url: '%s'}}}"
+                .formatted(base, readRoot, url);
+    }
+
+    @Test
+    void shouldAllowOnlyListedEnvironments() throws IOException {
+        for (String form : List.of("%s", "kind: pipeline\nstages: [%s]")) {
+            for (String same : List.of("https://games.example/rooms", "WSS://games.example:443/rooms/")) {
+                String recipe = form.formatted(episodeRecipe(same));
+                JobInputs inputs = checkAtSubmit(recipe);
+                assertThat(checkAtStart(recipe, inputs)).isEqualTo(inputs);
+            }
+            JobInputs inputs = checkAtSubmit(form.formatted(episodeRecipe("https://games.example/rooms")));
+            for (String other : List.of(
+                    "https://games.example/rooms2",
+                    "https://games.example/rooms/../other",
+                    "https://games.example/Rooms",
+                    "https://games.example",
+                    "https://games.example:8443/rooms",
+                    "https://games.example.other.example/rooms",
+                    "http://games.example:443/rooms")) {
+                String changed = form.formatted(episodeRecipe(other));
+                assertThatThrownBy(() -> checkAtSubmit(changed)).hasMessageContaining("may not connect to " + other);
+                assertThatThrownBy(() -> checkAtStart(changed, inputs))
+                        .hasMessageContaining(UNAUTHORIZED_INPUT_MESSAGE);
+            }
+        }
+    }
+
+    @Test
+    void shouldCheckTheEnvironmentOfAForkButNotOfItsParent() throws IOException {
+        Path parent = write("run/recipe.resolved.yaml", episodeRecipe("https://other.example"))
+                .getParent();
+        String fork = "{fork: {run: " + parent + "}, ";
+
+        checkAtSubmit(sftRecipe(parent + "@1"));
+        checkAtSubmit(fork + episodeRecipe("https://games.example/rooms").substring(1));
+        assertThatThrownBy(() -> checkAtSubmit(
+                        fork + episodeRecipe("https://other.example").substring(1)))
+                .hasMessageContaining("may not connect to https://other.example");
+    }
+
+    @Test
+    void shouldAllowNoEnvironmentByDefault() {
+        assertThat(AccessSettings.from(ConfigFactory.load(), outside, outside).environments())
+                .isEmpty();
     }
 
     @Test

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.reward.Transcript;
 import org.steelworks.ops.run.files.Completions;
 
 class CompletionsSectionTest {
@@ -14,8 +16,30 @@ class CompletionsSectionTest {
             1200,
             Map.of("right", 2, "cut_off", 1),
             List.of(
-                    new Completions.Completion(7, "1 + 1 = ?", "#### 2", "right", 1, 0.707, 5),
-                    new Completions.Completion(7, "1 + 1 = ?", "<b>well", "cut_off", 0, -0.707, 16)));
+                    new Completions.Completion(
+                            7,
+                            "1 + 1 = ?",
+                            "two",
+                            "#### 2",
+                            Transcript.NONE,
+                            "right",
+                            1,
+                            new TreeMap<>(),
+                            0.707,
+                            5,
+                            false),
+                    new Completions.Completion(
+                            7,
+                            "1 + 1 = ?",
+                            "two",
+                            "<b>well",
+                            Transcript.NONE,
+                            "cut_off",
+                            0,
+                            new TreeMap<>(),
+                            -0.707,
+                            16,
+                            true)));
 
     private static String render(Language language, String verdict, Completions completions) {
         Html html = new Html();
@@ -29,6 +53,8 @@ class CompletionsSectionTest {
     void shouldGroupCompletionsByPromptWithVerdictAndReward() {
         assertThat(render(Language.EN, "cut_off", COMPLETIONS))
                 .containsOnlyOnce("1 + 1 = ?")
+                .containsOnlyOnce("Reference answer")
+                .containsOnlyOnce(">two<")
                 .contains(
                         "#### 2",
                         "&lt;b&gt;well",

@@ -106,6 +106,7 @@ class RoleTableTest {
     private static final Set<String> PLAIN_TEXT_KEYS = Set.of(
             "cluster.device_model",
             "track.experiment",
+            "grpo.environment.observation",
             "data.system",
             "train.optimizer.groups",
             "train.optimizer.no_decay",
@@ -237,6 +238,9 @@ class RoleTableTest {
         collectFreeTextKeys("", JSON.readTree(RecipeSchema.json()), freeTextKeys);
         assertThat(freeTextKeys.remove("checkpoint.mirror"))
                 .as("takes only S3 URLs, which JobInputsTest covers")
+                .isTrue();
+        assertThat(freeTextKeys.remove("grpo.environment.url"))
+                .as("takes only URLs, which JobInputsTest covers")
                 .isTrue();
         assertThat(freeTextKeys.remove("track.mlflow"))
                 .as("takes only HTTP URLs, which JobInputsTest covers")

@@ -17,6 +17,7 @@ import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.reward.AnsweredPrompt;
+import org.steelworks.core.reward.Transcript;
 
 /**
  * Writes the completions that a run's model generates to one {@code completions-STEP.jsonl} per step. Each line is one
@@ -109,7 +110,30 @@ final class CompletionFiles {
             line.put("verdict", answer.verdict().key());
             line.put("reward", answer.reward()).put("advantage", answer.advantage());
             line.put("tokens", answer.tokens()).put("cut_off", answer.cutOff());
+            if (!prompt.reference().isEmpty()) {
+                line.put("reference", prompt.reference());
+            }
+            for (int part = 0;
+                    part < Math.min(answer.parts().size(), prompt.rewardNames().size());
+                    part++) {
+                line.withObjectProperty("rewards")
+                        .put(prompt.rewardNames().get(part), answer.parts().get(part));
+            }
+            addTranscript(answer.transcript(), line);
             lines.append(line).append('\n');
+        }
+    }
+
+    private static void addTranscript(Transcript transcript, ObjectNode line) {
+        for (Transcript.Message message : transcript.messages()) {
+            ObjectNode entry = line.withArrayProperty("transcript").addObject().put("role", message.role());
+            if (!message.tool().isEmpty()) {
+                entry.put("tool", message.tool());
+            }
+            entry.put("text", message.text());
+        }
+        if (transcript.omitted() > 0) {
+            line.put("omitted_messages", transcript.omitted());
         }
     }
 

@@ -12,7 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.SortedMap;
 import java.util.TreeMap;
+import org.steelworks.core.reward.Transcript;
 
 /**
  * The stored completions of one training step.
@@ -23,9 +25,24 @@ import java.util.TreeMap;
  */
 public record Completions(long step, Map<String, Integer> counts, List<Completion> shown) {
 
-    /** One completion. */
+    /**
+     * One completion or episode.
+     *
+     * @param reference the reference answer, or empty
+     * @param rewards the named rewards before weighting, sorted by name
+     */
     public record Completion(
-            long sample, String prompt, String text, String verdict, double reward, double advantage, int tokens) {}
+            long sample,
+            String prompt,
+            String reference,
+            String text,
+            Transcript transcript,
+            String verdict,
+            double reward,
+            SortedMap<String, Double> rewards,
+            double advantage,
+            int tokens,
+            boolean cutOff) {}
 
     public Completions {
         counts = Map.copyOf(counts);
@@ -66,13 +83,27 @@ public record Completions(long step, Map<String, Integer> counts, List<Completio
     }
 
     private static Completion answer(JsonNode line) {
+        SortedMap<String, Double> rewards = new TreeMap<>();
+        line.path("rewards")
+                .properties()
+                .forEach(part -> rewards.put(part.getKey(), part.getValue().asDouble()));
+        List<Transcript.Message> messages = new ArrayList<>();
+        line.path("transcript")
+                .forEach(message -> messages.add(new Transcript.Message(
+                        message.path("role").asText(),
+                        message.path("tool").asText(),
+                        message.path("text").asText())));
         return new Completion(
                 line.path("sample").asLong(),
                 line.path("prompt").asText(),
+                line.path("reference").asText(),
                 line.path("completion").asText(),
+                new Transcript(messages, line.path("omitted_messages").asInt()),
                 line.path("verdict").asText(),
                 line.path("reward").asDouble(),
+                rewards,
                 line.path("advantage").asDouble(),
-                line.path("tokens").asInt());
+                line.path("tokens").asInt(),
+                line.path("cut_off").asBoolean());
     }
 }

@@ -6,11 +6,13 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -121,7 +123,7 @@ public final class RunFiles implements RunStorage {
     private final RewardSignal rewardSignal;
     private final long lastStep;
     private boolean runFailed;
-    private boolean hasWarnedAboutRewards;
+    private final Set<String> reportedWarningCodes = new HashSet<>();
     private RecordFiles files;
     private ReplyRequests replies;
     /** Events received before the files were open. */
@@ -742,7 +744,7 @@ public final class RunFiles implements RunStorage {
         if (replayedChapter == null) {
             run(() -> {
                 completions.add(prompt);
-                warnAboutRewards(prompt);
+                reportWarnings(prompt);
             });
         }
     }
@@ -767,10 +769,12 @@ public final class RunFiles implements RunStorage {
                 .thenCompose(appended -> appended);
     }
 
-    private void warnAboutRewards(AnsweredPrompt prompt) {
-        if (!prompt.warning().isEmpty() && !hasWarnedAboutRewards && !runFailed) {
-            hasWarnedAboutRewards = true;
-            add(RunNotice.of(RunNotice.Type.WARNING, generation, "", prompt.step(), prompt.warning()));
+    /** Every prompt repeats its worker's warnings, and workers may quote different errors for one cause. */
+    private void reportWarnings(AnsweredPrompt prompt) {
+        for (Reason warning : prompt.warning().items()) {
+            if (!runFailed && reportedWarningCodes.add(warning.code())) {
+                add(RunNotice.of(RunNotice.Type.WARNING, generation, "", prompt.step(), warning));
+            }
         }
     }
 

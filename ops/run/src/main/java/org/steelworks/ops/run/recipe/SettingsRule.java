@@ -18,8 +18,11 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.spec.EnvironmentSpec;
+import org.steelworks.core.spec.FeedbackSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.NamePattern;
+import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RopeSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
@@ -44,6 +47,12 @@ public final class SettingsRule {
     private static final LearningRateLimits GRPO = new LearningRateLimits("1e-6 to 2e-5", 5e-5, 1e-3);
 
     private static final LearningRateLimits LORA_GRPO = new LearningRateLimits("1e-5 to 5e-4", 1e-3, 5e-3);
+
+    /** LoRA on the episodes of granite-4.0-350m learnt at 4e-5, and stopped answering after one step at 3e-4. */
+    private static final LearningRateLimits LORA_EPISODES = new LearningRateLimits("1e-5 to 1e-4", 2e-4, 5e-3);
+
+    /** A template's markers around a turn and its reply take about this many tokens. */
+    private static final int MIN_TOKENS_PER_TURN = 8;
 
     /**
      * Toy models such as the quickstart's need higher rates: its recipes use 4e-3 for SFT, 1e-4 for DPO and 5e-4 for
@@ -260,18 +269,20 @@ public final class SettingsRule {
                 run.kind(),
                 run.train().optimizer().lr(),
                 ParameterTable.of(model.base()).elements(),
-                model.hasLora());
+                model.hasLora(),
+                run.kind().hasRewards() && run.objective().grpo().feedback().hasEnvironment());
     }
 
     /** @param parameters the model's parameter count, without its adapter */
-    public static Optional<Warning> checkLearningRate(RunKind kind, double lr, long parameters, boolean lora) {
+    public static Optional<Warning> checkLearningRate(
+            RunKind kind, double lr, long parameters, boolean lora, boolean hasEnvironment) {
         if (!kind.isFineTuning()) {
             return Optional.empty();
         }
         LearningRateLimits rates =
                 switch (kind) {
                     case DPO -> lora ? LORA_DPO : DPO;
-                    case GRPO -> lora ? LORA_GRPO : GRPO;
+                    case GRPO -> lora ? (hasEnvironment ? LORA_EPISODES : LORA_GRPO) : GRPO;
                     default -> lora ? LORA_SFT : SFT;
                 };
         boolean isToy = parameters < TOY_PARAMETERS;
@@ -283,8 +294,34 @@ public final class SettingsRule {
                 format(
                         "the learning rate %.1e is far above the usual range of %s, %s, so the model may lose what it has"
                                 + " learnt",
-                        lr, kind.name() + (lora ? " with LoRA" : ""), rates.typicalRange()),
+                        lr,
+                        kind.name() + (lora ? " with LoRA" : "") + (hasEnvironment ? " in an environment" : ""),
+                        rates.typicalRange()),
                 isToy ? format("Lower it; a model this small takes up to %.0e", rates.toyMax()) : "Lower it");
+    }
+
+    /** Warns if an episode's tokens cannot hold its turns, or if all named rewards have the weight 0. */
+    public static Optional<Warning> checkFeedback(RunSpec.Training run) {
+        if (!run.kind().hasRewards()) {
+            return Optional.empty();
+        }
+        ObjectiveSpec.Grpo grpo = run.objective().grpo();
+        List<FeedbackSpec.Weight> weights = grpo.feedback().weights();
+        EnvironmentSpec environment = grpo.feedback().environment();
+        if (environment != null && grpo.newTokens() / environment.turns() < MIN_TOKENS_PER_TURN) {
+            return warning(
+                    "grpo.new_tokens",
+                    format(
+                            "the %,d tokens must hold a whole episode with its replies, which is too few for %,d turns",
+                            grpo.newTokens(), environment.turns()),
+                    "Raise it, or lower grpo.environment.turns");
+        }
+        return environment == null && !weights.isEmpty() && weights.stream().allMatch(weight -> weight.factor() == 0)
+                ? warning(
+                        "grpo.reward.weights",
+                        "all weights are 0, so every reward is 0",
+                        "Give at least one another value")
+                : Optional.empty();
     }
 
     /** Explains that a GRPO run's loss ignores its temperature, or returns an empty reason. */

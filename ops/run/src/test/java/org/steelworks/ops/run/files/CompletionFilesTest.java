@@ -6,12 +6,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.reward.RewardFunction.Verdict;
+import org.steelworks.core.reward.Transcript;
 
 class CompletionFilesTest {
     @TempDir
@@ -22,9 +24,12 @@ class CompletionFilesTest {
                 step,
                 sample,
                 "question " + sample,
+                "",
+                List.of(),
                 List.of(
-                        new AnsweredPrompt.Scored("yes\n", 2, Verdict.RIGHT, 1, 0.5, true),
-                        new AnsweredPrompt.Scored("", 1, Verdict.NO_ANSWER, 0, -0.5, false)),
+                        new AnsweredPrompt.Scored("yes\n", 2, Verdict.RIGHT, 1, 0.5, true, List.of(), Transcript.NONE),
+                        new AnsweredPrompt.Scored(
+                                "", 1, Verdict.NO_ANSWER, 0, -0.5, false, List.of(), Transcript.NONE)),
                 Reason.NONE);
     }
 
@@ -85,5 +90,38 @@ class CompletionFilesTest {
         assertThat(CompletionRetention.stepsToDelete(bytesByStep, 100))
                 .hasSize(89)
                 .doesNotContain(1L, 91L);
+    }
+
+    @Test
+    void shouldStoreAnEpisodeWithItsReferenceAndNamedRewards() throws IOException {
+        Transcript transcript = new Transcript(
+                List.of(new Transcript.Message("call", "lookup", "{}"), new Transcript.Message("assistant", "", "21")),
+                3);
+        AnsweredPrompt.Scored episode =
+                new AnsweredPrompt.Scored("21", 9, Verdict.RIGHT, 1.5, 0.5, true, List.of(1.0, 0.25), transcript);
+        new CompletionFiles(dir, 1)
+                .add(new AnsweredPrompt(
+                        1, 4, "Where?", "21", List.of("right", "style"), List.of(episode), Reason.NONE));
+
+        assertThat(dir.resolve("completions-1.jsonl"))
+                .content()
+                .endsWith(
+                        """
+         "cut_off":true,"reference":"21","rewards":{"right":1.0,"style":0.25},"transcript":[\
+         {"role":"call","tool":"lookup","text":"{}"},{"role":"assistant","text":"21"}],"omitted_messages":3}
+         """);
+        assertThat(Completions.read(dir, 0, "", 9).shown())
+                .containsExactly(new Completions.Completion(
+                        4,
+                        "Where?",
+                        "21",
+                        "21",
+                        transcript,
+                        "right",
+                        1.5,
+                        new TreeMap<>(Map.of("right", 1.0, "style", 0.25)),
+                        0.5,
+                        9,
+                        true));
     }
 }

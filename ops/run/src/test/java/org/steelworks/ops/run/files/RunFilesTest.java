@@ -62,6 +62,8 @@ import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.reward.ReplyEntry;
 import org.steelworks.core.reward.ReplyKey;
 import org.steelworks.core.run.RunStorage;
@@ -1105,5 +1107,27 @@ class RunFilesTest {
         assertThat(builds).map(line -> line.path("commit").asText()).containsExactly("0123456789ab", "unknown");
         assertThat(builds.get(1).path("build").asText()).matches("[0-9a-f]{8}");
         assertThat(builds.get(1).path("after_step").asLong(-1)).isZero();
+    }
+
+    @Test
+    void shouldReportEachKindOfWarningOfTheWorkersOnce() throws Exception {
+        RunFiles files = open(1);
+        Reason seed = ReasonCode.ENVIRONMENT_IGNORES_SEED.of("env");
+        Reason calls = ReasonCode.ALL_CALLS_FAILED.of("env", "first");
+        Reason program = ReasonCode.REWARD_UNCONFIRMED.of("judge");
+        for (Reason warning : List.of(
+                Reason.NONE,
+                seed,
+                seed,
+                seed.and(calls).and(program),
+                ReasonCode.ALL_CALLS_FAILED.of("env", "second"))) {
+            files.recordAnswers(new AnsweredPrompt(1, 0, "prompt", "", List.of(), List.of(), warning));
+        }
+        get(files.close());
+
+        assertThat(lines("events.jsonl"))
+                .filteredOn(event -> event.path("type").asText().equals("warning"))
+                .extracting(event -> event.path("reason").asText())
+                .containsExactly(seed.english(), calls.english(), program.english());
     }
 }
