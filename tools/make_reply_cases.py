@@ -131,8 +131,10 @@ FAMILIES = [
         special=["<|calls|>", "<|/calls|>"],
     ),
     Family(
-        "Python lines and the role environment, as OLMo 3",
-        TURNS.replace("m.role + ", "m.role.replace('tool', 'environment') + ").replace(
+        "Python lines, the role environment and another last end token, as OLMo 3",
+        TURNS.replace("m.role + ", "m.role.replace('tool', 'environment') + ")
+        .replace(IM_END, "{{ '<|endoftext|>' if loop.last and m.role == 'assistant' else '<|im_end|>' }}")
+        .replace(
             "BODY",
             "{{ m.content }}{% for c in m.tool_calls %}{{ '<calls>' if loop.first }}"
             + PYTHON_CALL

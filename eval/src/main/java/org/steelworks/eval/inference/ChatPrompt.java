@@ -184,9 +184,8 @@ public final class ChatPrompt {
                 + toolCallFormats().stream().map(CallFormat::text).collect(Collectors.joining("\n"));
     }
 
-    /** The special tokens in the {@link #markup}. */
-    public Set<Integer> markupIds() {
-        String markup = markup();
+    /** The special tokens whose text occurs in the {@link #markup}, or in a part of it. */
+    public Set<Integer> specialTokensIn(String markup) {
         return tokenizer.specialTokens().byText().entrySet().stream()
                 .filter(token -> markup.contains(token.getKey()))
                 .map(Map.Entry::getValue)

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -220,9 +219,8 @@ final class ServedModel implements AutoCloseable {
 
     private Set<Integer> specialTokensIn(String markup) {
         Set<Integer> stopIds = chatStopTokenIds();
-        return tokenizer().specialTokens().byText().entrySet().stream()
-                .filter(token -> markup.contains(token.getKey()) && !stopIds.contains(token.getValue()))
-                .map(Map.Entry::getValue)
+        return chat.specialTokensIn(markup).stream()
+                .filter(id -> !stopIds.contains(id))
                 .collect(Collectors.toSet());
     }
 

@@ -43,7 +43,7 @@ record EpisodeTemplate(
                 tokenizer,
                 chat,
                 new ReplyTemplate(chat, tokenizer),
-                chat.markupIds(),
+                chat.specialTokensIn(chat.markup()),
                 ofRun.filter(EpisodeRow.Template::parsesSpecialTokens).isPresent());
     }
 

@@ -31,6 +31,9 @@ final class ReplyTemplate {
     private final ChatRenderer renderer;
     private final PieceEncoder encoder;
 
+    /** The end tokens of the last answer and of an earlier one. They differ for OLMo 3. */
+    private final List<String> endTokens;
+
     /** @param opensReasoning whether the next turn starts inside a reasoning block */
     @SuppressWarnings("ArrayRecordComponent")
     record Encoded(int[] ids, boolean opensReasoning) {}
@@ -39,6 +42,15 @@ final class ReplyTemplate {
         this.chat = chat;
         this.renderer = chat.renderer();
         this.encoder = new PieceEncoder(text -> tokenizer.encodeChat(text, renderer.tokens()), renderer.tokens());
+        this.endTokens = List.of(renderer.endToken(), endOfEarlierAnswer(chat));
+    }
+
+    private static String endOfEarlierAnswer(ChatPrompt chat) {
+        ChatMessage question = new ChatMessage("user", "Dummy question?");
+        String text = chat.render(new ChatRequest(List.of(question, turn(List.of(), ""), question)))
+                .toString();
+        int answer = text.indexOf(ANSWER);
+        return answer < 0 ? "" : chat.renderer().tokens().leadingSpecialToken(text.substring(answer + ANSWER.length()));
     }
 
     /**
@@ -66,7 +78,7 @@ final class ReplyTemplate {
         int start = firstPosition(text, 0, message -> message == index);
         int reply = firstPosition(text, start, message -> message > index);
         MatchResult end = renderer.tokens().templateTokensIn(text, start, reply).stream()
-                .filter(token -> token.group().equals(renderer.endToken()))
+                .filter(token -> endTokens.contains(token.group()))
                 .findFirst()
                 .orElseThrow(() -> new RefusedConversation("it writes no end token between an answer and its reply"));
         return new Encoded(encoder.encode(text, end.end(), text.length()).ids(), EpisodeTemplate.opensReasoning(text));
