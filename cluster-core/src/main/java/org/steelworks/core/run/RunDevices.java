@@ -182,8 +182,8 @@ final class RunDevices {
 
     /** The folder learns of the verdict only after the journal, so that no crash leaves a rollback without its finding. */
     void onFinding(WorkerId worker, Reason reason) {
-        // Outside audits, a reward program can make any worker overflow.
-        boolean proven = reason.is(ReasonCode.AUDIT_FAULTY) || !runsRewardProgram();
+        // Outside audits, a reward program or an environment can make any worker overflow.
+        boolean proven = reason.is(ReasonCode.AUDIT_FAULTY) || !hasExternalRewards();
         String sharedGpu = devices.participant(worker) instanceof Participant.SharedGpu shared ? shared.card() : null;
         Finding finding = new Finding(
                 identify(worker), worker.toString(), job(), reason, proven, environment.nowMs(), 0, 0, sharedGpu);
@@ -197,8 +197,8 @@ final class RunDevices {
         }));
     }
 
-    private boolean runsRewardProgram() {
-        return assignment.setup().traits().runsRewardProgram();
+    private boolean hasExternalRewards() {
+        return assignment.setup().traits().hasExternalRewards();
     }
 
     private void report(Finding finding) {

@@ -110,6 +110,11 @@ public record RunTraits(
         return needsReferenceModel || hasTeacher;
     }
 
+    /** Returns whether a program or an environment gives rewards. A wrong result then proves nothing about a device. */
+    public boolean hasExternalRewards() {
+        return runsRewardProgram() || hasEnvironment;
+    }
+
     /** Returns whether a user's program computes the rewards. Its results may not be repeatable. */
     public boolean runsRewardProgram() {
         return !rewardCommand.isEmpty();

@@ -20,7 +20,7 @@ public record AuditSettings(long every, boolean coversOwnStep, boolean repeatabl
         return new AuditSettings(
                 spec.cluster().auditEvery(),
                 !traits.kind().hasRewards() && !spec.train().optimizer().name().usesDevice(),
-                !traits.runsRewardProgram());
+                !traits.hasExternalRewards());
     }
 
     public boolean enabled() {

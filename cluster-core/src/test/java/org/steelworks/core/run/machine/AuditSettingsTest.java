@@ -60,6 +60,13 @@ class AuditSettingsTest {
     }
 
     @Test
+    void shouldNotExpectAnEnvironmentToRepeatItself() throws IOException {
+        assertThat(read(FINE_TUNING.formatted("grpo"), "grpo.environment.url=http://127.0.0.1:8100")
+                        .repeatable())
+                .isFalse();
+    }
+
+    @Test
     void shouldNotExpectARewardProgramToRepeatItself() throws IOException {
         assertThat(read(FINE_TUNING.formatted("grpo") + "grpo: {reward: {command: [score]}}"))
                 .isEqualTo(new AuditSettings(ClusterSpec.AUDIT_AUTO, false, false));

@@ -22,6 +22,7 @@ import org.steelworks.core.reward.RewardFunction.ScoredAnswer;
 import org.steelworks.core.reward.RewardFunction.Verdict;
 import org.steelworks.core.spec.FeedbackSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.eval.task.reward.ExampleReward;
 import org.steelworks.ops.run.episode.EpisodeJudge;
 import org.steelworks.ops.testkit.TinyModel;
 
@@ -139,6 +140,18 @@ class RewardInputTest {
                                     new ScoredAnswer("4", 2, Verdict.RIGHT, List.of(4.0)),
                                     new ScoredAnswer("0", 0, Verdict.CUT_OFF, List.of(0.0))),
                             List.of(new ScoredAnswer("6", 3, Verdict.RIGHT, List.of(6.0))));
+        }
+    }
+
+    @Test
+    void shouldWeightNamedRewardsInAnEvaluation() throws IOException {
+        List<String> command = List.of("sh", "-c", "read -r line; echo '{\"n\": 4}'");
+        try (ExampleReward half = EvalRewards.program(
+                        command, List.of(new FeedbackSpec.Weight("n", 0.5)), "digest", warning -> {});
+                ExampleReward plain = EvalRewards.program(command, "digest", warning -> {})) {
+            assertThat(half.score((ObjectNode) json("{'prompt': 'q'}"), new ExampleReward.Response("a", "a", false)))
+                    .isEqualTo(2);
+            assertThat(plain.identity()).isEqualTo("digest").isNotEqualTo(half.identity());
         }
     }
 
