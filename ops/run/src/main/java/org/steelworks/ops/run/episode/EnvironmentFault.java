@@ -14,8 +14,10 @@ final class EnvironmentFault extends RuntimeException {
         REFUSED,
         /** The server has no free session. */
         FULL,
-        /** A connection was lost, or the server reported an error or was silent. */
+        /** A connection was lost, or the server reported an error. */
         BROKEN,
+        /** The server did not answer. It may keep the sessions that hang. */
+        SILENT,
         /** Another attempt would end the same way. The message says what to do. */
         UNUSABLE
     }

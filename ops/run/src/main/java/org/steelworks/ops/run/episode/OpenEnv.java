@@ -104,6 +104,7 @@ public final class OpenEnv implements Environment {
 
     private <T> T retry(int episodes, Supplier<T> attempt, Runnable onProgress) {
         int broken = 0;
+        boolean wasSilent = false;
         int streak = 0;
         long streakStartNs = 0;
         Kind previous = null;
@@ -119,13 +120,15 @@ public final class OpenEnv implements Environment {
                     Kind kind = fault.kind() == Kind.REFUSED ? Kind.UNREACHABLE : fault.kind();
                     streak = kind == previous ? streak + 1 : 1;
                     streakStartNs = kind == previous ? streakStartNs : System.nanoTime();
-                    broken += kind == Kind.BROKEN ? 1 : 0;
+                    broken += kind == Kind.BROKEN || kind == Kind.SILENT ? 1 : 0;
+                    wasSilent |= kind == Kind.SILENT;
                     previous = kind;
                     pauseOrFail(
                             new OpenEnvRetryRule.Facts(
                                     fault,
                                     episodes,
                                     broken,
+                                    wasSilent,
                                     streak,
                                     since(streakStartNs),
                                     since(startNs),

@@ -13,13 +13,17 @@ final class OpenEnvRetryRule {
     /** A worker may wait for a full server this many times as long as its own longest batch took. */
     private static final int LONGEST_BATCH_FACTOR = 100;
 
+    /** The same after a silence, when the server may be full of the worker's own sessions. */
+    private static final int HUNG_BATCH_FACTOR = 10;
+
     /** A refused attempt holds sessions too. Pauses of this many times its length let one worker get all of its own. */
     private static final int REFUSED_ATTEMPT_FACTOR = 10;
 
     /**
      * The faults of one batch so far, including the latest.
      *
-     * @param broken the number of attempts that broke off
+     * @param broken the number of attempts that broke off, or met silence
+     * @param wasSilent whether an attempt met silence
      * @param streak the number of consecutive faults of the latest one's kind
      * @param streakTime the time since the first of those
      * @param attemptTime the length of the latest attempt
@@ -29,6 +33,7 @@ final class OpenEnvRetryRule {
             EnvironmentFault fault,
             int episodes,
             int broken,
+            boolean wasSilent,
             int streak,
             Duration streakTime,
             Duration attemptTime,
@@ -51,7 +56,7 @@ final class OpenEnvRetryRule {
             case FULL -> whenFull(facts, limits, jitter);
             case REFUSED -> facts.longestBatch().isZero() ? new Fail(problem) : whenDown(facts, limits, "");
             case UNREACHABLE -> whenDown(facts, limits, "; start the server, or correct the URL");
-            case BROKEN -> whenBroken(facts, limits);
+            case BROKEN, SILENT -> whenBroken(facts, limits);
         };
     }
 
@@ -60,7 +65,7 @@ final class OpenEnvRetryRule {
             return new Fail("failed " + MAX_BROKEN + " times on the same episodes. The last time, it "
                     + facts.fault().problem() + "; look at the server's log");
         }
-        // The last attempt comes late, because a service behind the server may be restarting.
+        // The last attempt comes late, because a service that the server needs may be restarting.
         return new Retry(limits.pause().multipliedBy(facts.broken() == MAX_BROKEN - 1 ? 60 : 1));
     }
 
@@ -78,6 +83,11 @@ final class OpenEnvRetryRule {
             return new Fail("has a capacity of " + capacity + ", but " + facts.episodes()
                     + " episodes are played at once; start the server with max_concurrent_envs=" + facts.episodes()
                     + " or more, or lower the number of completions or the micro-batch size");
+        }
+        Duration hungLimit = max(limits.outage(), facts.longestBatch().multipliedBy(HUNG_BATCH_FACTOR));
+        if (facts.wasSilent() && facts.streakTime().compareTo(hungLimit) >= 0) {
+            return new Fail("did not answer, and was then full for "
+                    + facts.streakTime().toSeconds() + " s. Its sessions may hang; look at its log, and restart it");
         }
         Duration limit = max(limits.full(), facts.longestBatch().multipliedBy(LONGEST_BATCH_FACTOR));
         if (facts.streakTime().compareTo(limit) >= 0) {

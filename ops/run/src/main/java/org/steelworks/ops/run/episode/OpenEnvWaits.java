@@ -67,7 +67,7 @@ final class OpenEnvWaits {
             longestNs = Math.max(longestNs, silentNs);
             if (silentNs > limitNs && !all.isDone()) {
                 throw new EnvironmentFault(
-                        Kind.BROKEN,
+                        Kind.SILENT,
                         "did not answer " + request + " within " + TimeUnit.NANOSECONDS.toSeconds(limitNs) + " s (set "
                                 + OpenEnvLimits.VARIABLE + " if it needs longer)");
             }

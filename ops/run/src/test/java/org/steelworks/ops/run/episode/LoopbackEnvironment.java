@@ -4,11 +4,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -162,11 +160,10 @@ public final class LoopbackEnvironment implements AutoCloseable {
         return pongs.get();
     }
 
-    /** Sends a frame that nobody asked for to every session. */
-    void broadcast(int opcode, String payload) {
+    void pingAll() {
         try {
             for (WebSocketPeer peer : sessions) {
-                peer.send(opcode, payload.getBytes(StandardCharsets.UTF_8));
+                peer.send(WebSocketPeer.PING, new byte[0]);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -205,7 +202,7 @@ public final class LoopbackEnvironment implements AutoCloseable {
         try {
             ServerSocket socket = listeners.createServerSocket();
             socket.setReuseAddress(true);
-            socket.bind(new InetSocketAddress(InetAddress.getByAddress(new byte[] {127, 0, 0, 1}), wanted), 512);
+            socket.bind(new InetSocketAddress("127.0.0.1", wanted), 512);
             inBackground(() -> {
                 while (true) {
                     Socket connection = socket.accept();
@@ -228,11 +225,11 @@ public final class LoopbackEnvironment implements AutoCloseable {
         }
     }
 
-    interface Task {
+    private interface Task {
         void run() throws IOException, InterruptedException;
     }
 
-    static void inBackground(Task task) {
+    private static void inBackground(Task task) {
         Thread thread = new Thread(
                 () -> {
                     try {

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -88,6 +89,23 @@ class OpenEnvFaultsTest {
                     .hasMessageContainingAll("failed 3 times", "did not answer", "STEEL_ENVIRONMENT_TIMEOUT");
             assertThat(waits).startsWith(ReasonCode.ENVIRONMENT_SLOW.of(server.url()));
             awaitNoSessions();
+        }
+    }
+
+    @Test
+    void shouldFailIfItsOwnHungSessionFillsTheServer() {
+        Semaphore hang = new Semaphore(0);
+        server.setCapacity(1);
+        server.setFaults(message -> {
+            hang.acquireUninterruptibly();
+            return Fault.DISCONNECT;
+        });
+        try (Environment environment = connect(SHORT_PAUSES.withSilence(Duration.ofSeconds(3)))) {
+            assertThatThrownBy(() -> replies(environment))
+                    .isInstanceOf(RewardFailed.class)
+                    .hasMessageContaining("did not answer, and was then full");
+        } finally {
+            hang.release();
         }
     }
 
@@ -200,7 +218,7 @@ class OpenEnvFaultsTest {
                     starts(1),
                     sessions -> {
                         for (int ping = 1; ping <= 3; ping++) {
-                            server.broadcast(WebSocketPeer.PING, "");
+                            server.pingAll();
                             await().atMost(Duration.ofMinutes(1)).until(server::pongs, Integer.valueOf(ping)::equals);
                         }
                         await().atMost(Duration.ofMinutes(1)).until(() -> server.pings() >= 3);

@@ -40,6 +40,7 @@ class OpenEnvRetryRuleTest {
                 new EnvironmentFault(kind, "failed"),
                 8,
                 kind == Kind.BROKEN ? streak : 0,
+                false,
                 streak,
                 Duration.ofSeconds(streakSeconds),
                 Duration.ZERO,
@@ -56,13 +57,30 @@ class OpenEnvRetryRuleTest {
 
     @Test
     void shouldSpreadThePausesOfWorkersWhoseRefusedAttemptsAreSlow() {
-        Facts facts =
-                new Facts(EnvironmentFault.full(8), 8, 0, 30, Duration.ZERO, Duration.ofSeconds(3), Duration.ZERO);
+        Facts facts = new Facts(
+                EnvironmentFault.full(8), 8, 0, false, 30, Duration.ZERO, Duration.ofSeconds(3), Duration.ZERO);
 
         assertThat(OpenEnvRetryRule.decide(facts, OpenEnvLimits.DEFAULT, 0))
                 .isEqualTo(new Retry(Duration.ofSeconds(15)));
         assertThat(OpenEnvRetryRule.decide(facts, OpenEnvLimits.DEFAULT, 1))
                 .isEqualTo(new Retry(Duration.ofSeconds(45)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"89, 0, false", "90, 0, true", "199, 20, false", "200, 20, true"})
+    void shouldWaitLessForAFullServerThatWasSilent(long fullSeconds, long longestBatchSeconds, boolean fails) {
+        Facts facts = new Facts(
+                EnvironmentFault.full(8),
+                8,
+                1,
+                true,
+                30,
+                Duration.ofSeconds(fullSeconds),
+                Duration.ZERO,
+                Duration.ofSeconds(longestBatchSeconds));
+
+        assertThat(OpenEnvRetryRule.decide(facts, OpenEnvLimits.DEFAULT, 0))
+                .isInstanceOf(fails ? Fail.class : Retry.class);
     }
 
     @Test
