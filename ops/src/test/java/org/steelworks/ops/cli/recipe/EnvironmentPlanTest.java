@@ -2,6 +2,7 @@ package org.steelworks.ops.cli.recipe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
@@ -9,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.json.Mappers;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.testkit.TinyModel;
 
@@ -47,6 +49,9 @@ class EnvironmentPlanTest {
                             "24 per step, with a turn limit of 3",
                             "needs 8 at once, and 16 so that no worker waits",
                             "24 scores per step, 5 at once in each worker");
+            JsonNode report = Mappers.JSON.readTree(
+                    CliRun.of("plan", recipe, "--workers=1", "--json").out());
+            assertThat(report.at("/replies/sessions_per_worker").asInt()).isEqualTo(8);
             assertThat(server.accept()).isNull();
             assertThat(folder.resolve("started")).doesNotExist();
         }

@@ -49,7 +49,7 @@ final class ForkChanges {
         requireSameOptimizer(
                 parentSettings.training().train(), recipe.training().train());
         requireTeachable(parent, recipe.training());
-        requireSameFeedback(parentSettings, recipe);
+        requireEnvironmentAsIn(parentSettings, hasEnvironment(recipe));
         Map<String, String> parentValues = Setting.yamlValuesByKey(parentSettings.settings());
         List<Fork.Change> changes = new ArrayList<>();
         Setting.yamlValuesByKey(recipe.settings()).forEach((key, text) -> {
@@ -148,11 +148,11 @@ final class ForkChanges {
         }
     }
 
-    private static void requireSameFeedback(Recipe parent, Recipe fork) {
-        if (hasEnvironment(parent) != hasEnvironment(fork)) {
+    static void requireEnvironmentAsIn(Recipe parent, boolean forkHasEnvironment) {
+        if (hasEnvironment(parent) != forkHasEnvironment) {
             throw new IllegalArgumentException(
                     "a fork can change " + FixedRecipeKeys.ENVIRONMENT_URL + ", but cannot "
-                            + (hasEnvironment(fork) ? "add" : "remove")
+                            + (forkHasEnvironment ? "add" : "remove")
                             + " it, because the run's samples and rewards depend on it. Start a new run with model.init: RUN@STEP");
         }
     }

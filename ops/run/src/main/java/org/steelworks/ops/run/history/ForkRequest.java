@@ -16,6 +16,7 @@ import org.steelworks.core.hub.StepName;
 import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.ForkKeyRule;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeResources;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunSpec;
@@ -108,6 +109,15 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
      */
     public Recipe recipe(RecordedRun parent) throws IOException {
         parent.requireStep(step, 0);
+        List<String> urls = sets.stream()
+                .filter(override -> key(override).equals(FixedRecipeKeys.ENVIRONMENT_URL))
+                .toList();
+        if (!urls.isEmpty()) {
+            // Reading the recipe would blame the keys that depend on the URL instead.
+            ForkChanges.requireEnvironmentAsIn(
+                    parent.recipe(),
+                    !RecipeResources.ofOptions(urls, parent.dir()).isEmpty());
+        }
         List<String> options = new ArrayList<>(List.of(
                 "fork.run=" + TextNode.valueOf(parent.dir().toString()),
                 "fork.step=" + step,
