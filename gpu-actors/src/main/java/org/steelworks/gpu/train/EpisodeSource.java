@@ -113,13 +113,10 @@ final class EpisodeSource {
      */
     List<Episode> greedy(long step, int batch, int[] samples, DeviceVectors weights, BooleanSupplier cancelled) {
         List<int[]> split = LeafWork.split(samples, setup.sampleLength());
-        // Negative indices differ from those of training.
+        // Negative indices differ from those of training. The entry is filed under the step that uses the same weights.
         long first = -1 - (long) batch * setup.train().microBatch();
         long[] indices = LongStream.range(0, split.size()).map(i -> first - i).toArray();
-        ReplyKey key = ReplyKey.of(
-                Math.max(1, step),
-                LongStream.concat(LongStream.of(step), LongStream.of(indices)).toArray(),
-                samples);
+        ReplyKey key = ReplyKey.of(step + 1, indices, samples);
         return play(new Batch(key, indices, split, 1, (task, episode) -> Sampling.GREEDY), weights, cancelled).stream()
                 .map(group -> group.get(0))
                 .toList();
