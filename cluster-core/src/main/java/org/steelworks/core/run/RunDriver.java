@@ -314,7 +314,7 @@ final class RunDriver implements CoordinatorPort {
 
     /** A superseded coordinator must not serve the generations of its successor, which writes their ledger lines. */
     private boolean isCurrent(WorkerProtocol.ReplySession session) {
-        return session.run().equals(run) && session.generation() == stateMachine.generationNumber();
+        return session.run().equals(run) && stateMachine.takeover().isCurrent(session.generation());
     }
 
     void onTick() {
@@ -698,7 +698,8 @@ final class RunDriver implements CoordinatorPort {
     }
 
     @Override
-    public void publishEvent(RunNotice notice) {
+    public void publishEvent(RunNotice original) {
+        RunNotice notice = original.cause().is(ReasonCode.WORKING) ? reports.explainLongWork(original) : original;
         LOG.info(
                 "run {} {} generation {} step {} {}: {}",
                 run,

@@ -93,10 +93,16 @@ final class RunReports {
         if (!isTraining()) {
             workerWaits.clear();
         }
-        return workerWaits
-                .onTick(environment.nowNs())
-                .map(event ->
-                        RunNotice.of(event.type(), machine.generationNumber(), event.worker(), -1, event.reason()));
+        return workerWaits.onTick(environment.nowNs()).map(this::notice);
+    }
+
+    /** The heartbeats of a waiting worker say that it computes, so its wait replaces a report of long work. */
+    RunNotice explainLongWork(RunNotice working) {
+        return workerWaits.reason().isEmpty() ? working : notice(workerWaits.longest());
+    }
+
+    private RunNotice notice(WorkerWaits.Event event) {
+        return RunNotice.of(event.type(), machine.generationNumber(), event.worker(), -1, event.reason());
     }
 
     private boolean isTraining() {

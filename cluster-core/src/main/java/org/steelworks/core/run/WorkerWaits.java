@@ -52,10 +52,15 @@ final class WorkerWaits {
             return Optional.of(new Event(RunNotice.Type.WORKING, "", ReasonCode.WAIT_ENDED.of()));
         }
         nextEventNs = nowNs + EVENT_INTERVAL_NS;
-        return Optional.of(new Event(
+        return Optional.of(longest());
+    }
+
+    /** Describes the longest wait. There must be one. */
+    Event longest() {
+        return new Event(
                 RunNotice.Type.WAITING,
                 waits.keySet().iterator().next().worker().toString(),
-                reason));
+                reason());
     }
 
     /** Forgets the waits without an event, because their computations are being cancelled. */

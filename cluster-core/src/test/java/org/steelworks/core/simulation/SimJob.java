@@ -71,6 +71,12 @@ public final class SimJob {
 
     boolean skipNonFinite;
     boolean mirrored;
+
+    /** Null unless the job records replies. */
+    public SimEnvironment environment;
+
+    /** Whether a coordinator has opened a copy of the folder since the last generation began, and records replies. */
+    public boolean mayHaveLostReplies;
     /** Whether the owner resumes the job when it has ended with doubtful steps. */
     boolean ownerRepairs;
 
@@ -187,7 +193,16 @@ public final class SimJob {
         int[] elements = new int[reference.buckets];
         Arrays.fill(elements, 10);
         return new RunAssignment(
-                new RunSetup(new RunId(id.value()), spec.model().spec(), spec.train(), 64, "", "", 0, 0),
+                new RunSetup(
+                        new RunId(id.value()),
+                        spec.model().spec(),
+                        spec.train(),
+                        64,
+                        "",
+                        "",
+                        0,
+                        0,
+                        environment == null ? null : SimEnvironment.objective()),
                 new RunPlanSettings(
                         reference.leaves,
                         elements,
@@ -210,6 +225,13 @@ public final class SimJob {
                 world.sharedDevice.excludesFaulty,
                 request.repair() ? RunAssignment.Purpose.REPAIR : RunAssignment.Purpose.TRAIN,
                 request.lastGeneration());
+    }
+
+    /** Takes another undisturbed run for the generations after the newest one. */
+    void replaceReference(SimValues next) {
+        referenceByLastGeneration.putIfAbsent(
+                plan == null ? 0 : plan.generation().number(), reference);
+        reference = next;
     }
 
     /** Returns the undisturbed run with the data of a generation. */
@@ -315,6 +337,9 @@ public final class SimJob {
     }
 
     void dropUnsyncedSteps() {
+        if (environment != null) {
+            environment.store.dropUnsynced();
+        }
         truncateLedger(world.random.nextLong(syncedSteps, ledger.size() + 1L));
     }
 
@@ -328,6 +353,9 @@ public final class SimJob {
             checkpoints
                     .keySet()
                     .removeIf(step -> step > kept || (step > chapter.step() && world.random.nextInt(3) == 0));
+            if (environment != null && environment.isReplicated) {
+                environment.failOverToStaleCopy(count -> environment.random.nextInt(count + 1));
+            }
         }
     }
 
@@ -342,6 +370,7 @@ public final class SimJob {
 
     void onGeneration(GenerationPlan next) {
         plan = next;
+        mayHaveLostReplies = false;
         if (rollbacks > 0 && next.base().source() != Base.Source.MEMBERS) {
             corrupted = devices.reachedWeights;
         }

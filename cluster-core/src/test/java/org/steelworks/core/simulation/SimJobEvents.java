@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.RunNotice;
 
@@ -41,6 +42,10 @@ final class SimJobEvents {
 
     List<RunNotice> ofType(RunNotice.Type type) {
         return notices.stream().filter(notice -> notice.type() == type).toList();
+    }
+
+    List<Reason> causes() {
+        return notices.stream().map(RunNotice::cause).toList();
     }
 
     void onRollback() {

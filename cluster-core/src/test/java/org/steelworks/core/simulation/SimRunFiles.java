@@ -9,6 +9,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
@@ -144,6 +145,7 @@ public final class SimRunFiles implements RunStorage {
                 () -> when(() -> previous == null || !previous.holdsFolder(), 20 * MS, () -> {
                     open = true;
                     job.devices.onFolderOpened();
+                    job.mayHaveLostReplies = isReplicated();
                     rewindTo(job.ledger.size());
                     done.complete(job.history());
                 }));
@@ -314,12 +316,37 @@ public final class SimRunFiles implements RunStorage {
 
     @Override
     public CompletionStage<Replies> readReplies(ReplyKey key) {
-        throw new AssertionError("no simulated run records replies");
+        CompletableFuture<Replies> done = new CompletableFuture<>();
+        later(MS, () -> answerWhenDurable(key, done));
+        return done;
+    }
+
+    private void answerWhenDurable(ReplyKey key, CompletableFuture<Replies> done) {
+        job.environment.store.sync();
+        done.complete(
+                key.step() >= job.environment.damagedFromStep
+                        ? new UnusableReplies(SimEnvironment.DAMAGE)
+                        : new ReplyEntries(job.environment.store.durable(key)));
     }
 
     @Override
+    public boolean isReplicated() {
+        return job.environment != null && job.environment.isReplicated;
+    }
+
+    /** Reads overtake an append that waits for the disk, which lets the entries of two generations race. */
+    @Override
     public CompletionStage<Replies> appendReply(ReplyKey key, ReplyEntry entry) {
-        return readReplies(key);
+        CompletableFuture<Replies> done = new CompletableFuture<>();
+        SplittableRandom random = job.environment.random;
+        long delayNs = !world.faultsEnded() && random.nextInt(10) == 0 ? random.nextInt(1500) * MS : MS;
+        later(
+                delayNs,
+                () -> when(() -> !world.diskFull, 500 * MS, () -> {
+                    job.environment.store.write(key, entry);
+                    later(random.nextInt(20) * MS, () -> answerWhenDurable(key, done));
+                }));
+        return done;
     }
 
     // ---- data changes and chapters

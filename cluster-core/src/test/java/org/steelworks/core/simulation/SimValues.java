@@ -12,6 +12,7 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.leaf.LeafTree;
+import org.steelworks.core.reward.ReplyKey;
 import org.steelworks.core.step.LeafSums;
 import org.steelworks.core.step.OutcomeRule;
 import org.steelworks.core.step.Prepared;
@@ -45,6 +46,10 @@ public final class SimValues {
     /** The steps after which the run moved to machines with different numerics, in order. */
     private final List<Long> chapterStartSteps;
 
+    /** The record from which this run takes its replies, or null if it needs none. */
+    private final SimReplyStore replies;
+
+    private long repliesVersion;
     private final List<SimState> states = new ArrayList<>();
     private final List<Decision> decisions = new ArrayList<>();
 
@@ -72,7 +77,8 @@ public final class SimValues {
                 nonFiniteStep,
                 bf16,
                 List.of(),
-                List.of());
+                List.of(),
+                null);
     }
 
     /** In runs with an odd number of steps, the last unit has three buckets, like a large matrix with Muon. */
@@ -87,7 +93,7 @@ public final class SimValues {
     SimValues withDataChangeAfter(long step) {
         List<Long> updatedSteps = new ArrayList<>(dataChangeSteps);
         updatedSteps.add(step);
-        return new SimValues(spec, steps, nonFiniteStep, bf16, updatedSteps, chapterStartSteps);
+        return new SimValues(spec, steps, nonFiniteStep, bf16, updatedSteps, chapterStartSteps, replies);
     }
 
     /** Returns a copy without the changes that take effect after {@code step}. */
@@ -98,14 +104,20 @@ public final class SimValues {
                 nonFiniteStep,
                 bf16,
                 dataChangeSteps.stream().filter(after -> after < step).toList(),
-                chapterStartSteps.stream().filter(after -> after < step).toList());
+                chapterStartSteps.stream().filter(after -> after < step).toList(),
+                replies);
     }
 
     /** Returns a copy that moves to machines with different numerics after {@code step}. */
     SimValues withChapterAfter(long step) {
         List<Long> updatedSteps = new ArrayList<>(chapterStartSteps);
         updatedSteps.add(step);
-        return new SimValues(spec, steps, nonFiniteStep, bf16, dataChangeSteps, updatedSteps);
+        return new SimValues(spec, steps, nonFiniteStep, bf16, dataChangeSteps, updatedSteps, replies);
+    }
+
+    /** Returns the read-only replay of a record, which follows the record as it grows. */
+    SimValues withReplies(SimReplyStore store) {
+        return new SimValues(spec, steps, nonFiniteStep, bf16, dataChangeSteps, chapterStartSteps, store);
     }
 
     private SimValues(
@@ -114,7 +126,9 @@ public final class SimValues {
             long nonFiniteStep,
             boolean bf16,
             List<Long> dataChangeSteps,
-            List<Long> chapterStartSteps) {
+            List<Long> chapterStartSteps,
+            SimReplyStore replies) {
+        this.replies = replies;
         this.dataChangeSteps = List.copyOf(dataChangeSteps);
         this.chapterStartSteps = List.copyOf(chapterStartSteps);
         this.nonFiniteStep = nonFiniteStep;
@@ -135,7 +149,25 @@ public final class SimValues {
         return ValidationLosses.mean(List.of(new ValidationLosses(0, batches)));
     }
 
+    private void followReplies() {
+        if (replies != null && replies.version() != repliesVersion) {
+            states.clear();
+            decisions.clear();
+            computeReferenceRun(spec.weightsDigestEvery());
+        }
+    }
+
+    ReplyKey replyKey(long step, int leaf) {
+        return new ReplyKey(step, new Digest128(dataVersion(step), leaf));
+    }
+
+    /** See {@link SimEpisode#policy}. */
+    long policy(long step, int leaf, long[] weights) {
+        return gradient(dataVersion(step) + 1000L * chapter(step), step, -2, leaf, weights);
+    }
+
     private void computeReferenceRun(int digestEvery) {
+        repliesVersion = replies == null ? 0 : replies.version();
         SimState current = new SimState(buckets);
         for (int b = 0; b < buckets; b++) {
             current.set(b, mix(b + 1), 0);
@@ -150,11 +182,16 @@ public final class SimValues {
             double[] squaredNorms = new double[buckets];
             Digest128[] digests = new Digest128[buckets];
             double[] losses = new double[leaves];
+            long[] leafReplies = new long[leaves];
+            for (int leaf = 0; replies != null && leaf < leaves; leaf++) {
+                leafReplies[leaf] = replies.replay(replyKey(step, leaf), policy(step, leaf, current.weights()));
+            }
             for (int b = 0; b < buckets; b++) {
                 bucketIds[b] = b;
                 Map<LeafTree.Node, Long> values = new HashMap<>();
                 for (int leaf = 0; leaf < leaves; leaf++) {
-                    values.put(new LeafTree.Node(0, leaf), gradient(step, b, leaf, current.weights()));
+                    values.put(
+                            new LeafTree.Node(0, leaf), gradient(step, b, leaf, current.weights(), leafReplies[leaf]));
                 }
                 reduced[b] = reduceMean(values);
                 squaredNorms[b] = squaredNorm(reduced[b]);
@@ -202,15 +239,17 @@ public final class SimValues {
     }
 
     public long weight(long step, int bucket) {
-        return states.get((int) step).weight(bucket);
+        return state(step).weight(bucket);
     }
 
     /** Returns the reference run's state after a step. */
     public SimState state(long step) {
+        followReplies();
         return states.get((int) step);
     }
 
     public Decision decision(long step) {
+        followReplies();
         return decisions.get((int) step);
     }
 
@@ -227,10 +266,17 @@ public final class SimValues {
         return bf16 ? packBf16(i -> element(sum, i) / leaves) : mix(sum ^ 0x5151);
     }
 
+    private long dataVersion(long step) {
+        return dataChangeSteps.stream().filter(after -> after < step).count();
+    }
+
     long gradient(long step, int bucket, int leaf, long[] weights) {
-        long dataVersion =
-                dataChangeSteps.stream().filter(after -> after < step).count();
-        long hash = gradient(dataVersion + 1000L * chapter(step), step, bucket, leaf, weights);
+        return gradient(step, bucket, leaf, weights, 0L);
+    }
+
+    /** @param leafReplies the result of the leaf's {@link SimEpisode}, or 0 */
+    long gradient(long step, int bucket, int leaf, long[] weights, long leafReplies) {
+        long hash = gradient(dataVersion(step) + 1000L * chapter(step), step, bucket, leaf, weights) ^ leafReplies;
         return bf16 ? packBf16(i -> (int) mix(hash + i) * 0x1p-31f) : hash;
     }
 

@@ -125,6 +125,9 @@ public final class SimWorker implements StepPort {
     private final Map<Integer, RemoteBucket> remoteReduced = new HashMap<>();
 
     private final SimDevice device;
+
+    /** Null unless the job records replies. */
+    private final SimPlayer player;
     /** The end time of the incoming state transfers. */
     private long receivingUntilNs;
 
@@ -154,6 +157,7 @@ public final class SimWorker implements StepPort {
         sharedWeights = new long[buckets];
         weightVersions = new long[buckets];
         device = new SimDevice(world);
+        player = job.environment == null ? null : new SimPlayer(this, device, run);
         machine = new StepMachine(member, job.reference.spec, this);
         job.workers.put(id, this);
         world.schedule(world.random.nextInt(50) * MS, this::tick);
@@ -182,6 +186,9 @@ public final class SimWorker implements StepPort {
         }
         if (!slot.isPaused()) {
             machine.onTick(world.now());
+            if (player != null) {
+                player.onTick();
+            }
             if (world.now() >= nextOfferNs) {
                 offer();
             }
@@ -292,6 +299,8 @@ public final class SimWorker implements StepPort {
             machine.onRecorded(recorded.step());
         } else if (message instanceof WorkerProtocol.Save save && save.run().equals(run)) {
             machine.onSave(save.generation(), save.step());
+        } else if (message instanceof WorkerProtocol.ReplyAnswer answer && player != null) {
+            player.onAnswer(answer);
         }
     }
 
@@ -399,7 +408,10 @@ public final class SimWorker implements StepPort {
         awaitedBuckets = (BitSet) awaiting.clone();
         world.countIf(awaiting.intersects(machine.heldBuckets()), Situation.STEP_DURING_AN_UPDATE);
         long[] weights = weightsInUse();
-        blockedCompute = () -> computeNow(generation, step, leaves, audit, computeId, weights);
+        Consumer<long[]> backward = replies -> computeNow(generation, step, leaves, audit, computeId, weights, replies);
+        blockedCompute = player == null
+                ? () -> backward.accept(new long[job.reference.leaves])
+                : () -> player.play(generation, step, leaves, weights, backward);
         startComputeIfReady();
     }
 
@@ -429,7 +441,13 @@ public final class SimWorker implements StepPort {
     }
 
     private void computeNow(
-            long generation, long step, LeafRange leaves, AuditTask audit, long computeId, long[] weights) {
+            long generation,
+            long step,
+            LeafRange leaves,
+            AuditTask audit,
+            long computeId,
+            long[] weights,
+            long[] replies) {
         SimValues values = job.referenceFor(generation);
         world.observe(each -> each.onWeightsUsed(this, generation, step - 1, weights));
         BitSet held = machine.heldBuckets();
@@ -478,7 +496,7 @@ public final class SimWorker implements StepPort {
                 inBackwardPass = true;
                 Map<LeafTree.Node, Long> leafValues = new HashMap<>();
                 for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
-                    long value = values.gradient(step, bucket, leaf, weights) ^ corruptionMask[0];
+                    long value = values.gradient(step, bucket, leaf, weights, replies[leaf]) ^ corruptionMask[0];
                     leafValues.put(new LeafTree.Node(0, leaf), value);
                 }
                 for (LeafTree.Node root : job.reference.tree.roots(leaves)) {
@@ -564,6 +582,9 @@ public final class SimWorker implements StepPort {
     public void cancelCompute() {
         currentComputeId++;
         device.cancel();
+        if (player != null) {
+            player.cancel();
+        }
         inBackwardPass = false;
         if (!overlappedSums.isEmpty()) {
             submitToDevice(Activity.UPDATING, 0, this::finishOverlappedSums);

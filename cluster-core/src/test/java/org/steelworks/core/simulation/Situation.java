@@ -68,5 +68,11 @@ enum Situation {
     /** An ended job has doubtful steps. */
     MARK,
     DOUBTFUL_START,
+    REPEATED_ENTRY,
+    UNFIT_ENTRY,
+    /** A worker played live, and then trained on an entry that had arrived meanwhile. */
+    OWN_ENTRY_CAME_SECOND,
+    ENTRY_IN_CHUNKS,
+    REPLIES_LOST_IN_A_FAILOVER,
     REPAIR
 }

@@ -14,6 +14,10 @@ public record ReplyEntry(Digest128 digest, byte[] bytes) {
 
     /** UTF-8 cannot hold half a surrogate pair, so such a character becomes the JSON escape with the same meaning. */
     public static ReplyEntry of(String json) {
+        byte[] bytes = json.getBytes(UTF_8);
+        if (new String(bytes, UTF_8).equals(json)) {
+            return of(bytes);
+        }
         StringBuilder text = new StringBuilder(json.length());
         json.codePoints().forEach(point -> {
             if (point >= Character.MIN_SURROGATE && point <= Character.MAX_SURROGATE) {

@@ -60,6 +60,11 @@ public final class CoordinatorRecovery {
         run.generations.closeChapterAt(run.generations.number());
     }
 
+    /** Whether a generation is the newest, and its steps may still reach the ledger. */
+    public boolean isCurrent(long generation) {
+        return generation == run.generations.number() && !run.generations.isForeign(generation);
+    }
+
     /**
      * Restores the durable state of data changes. Must be called before any input other than {@link #recover}.
      *

@@ -15,7 +15,7 @@ final class Generations {
     private Set<Member> memberSet = Set.of();
     private long number;
     private long journalled;
-    /** State from generations up to this one belongs to an earlier chapter. */
+    /** State from generations up to this one belongs to an earlier chapter, or was discarded in a takeover. */
     private long previousChapterLastGeneration;
 
     private GenerationPlan plan;
@@ -80,7 +80,7 @@ final class Generations {
     }
 
     void closeChapterAt(long generation) {
-        previousChapterLastGeneration = generation;
+        previousChapterLastGeneration = Math.max(previousChapterLastGeneration, generation);
     }
 
     long nextNumber() {

@@ -15,7 +15,7 @@ import org.steelworks.core.simulation.SimJob;
 import org.steelworks.core.simulation.SimWorld;
 
 /**
- * A job fails only for bad data, for a wrong device that spoiled its ledger, or after too many crashes or interrupted starts
+ * A job fails only for bad data or replies, for a wrong device that spoiled its ledger, or after too many crashes or interrupted starts
  * without progress between them.
  */
 final class FailuresHaveACause implements Invariant {
@@ -107,6 +107,7 @@ final class FailuresHaveACause implements Invariant {
         } else {
             require(
                     (job.failedInReplay(view) && job.corrupted)
+                            || (job.environment != null && job.environment.explains(view))
                             || (view.cause().is(ReasonCode.STARTS_INTERRUPTED)
                                     && seen.interruptions >= MAX_INTERRUPTED_STARTS)
                             || (view.cause().is(ReasonCode.RESTARTS_EXHAUSTED)

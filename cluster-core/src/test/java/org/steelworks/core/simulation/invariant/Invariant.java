@@ -30,6 +30,7 @@ public interface Invariant {
         return List.of(
                 new StepsMatchTheReference(),
                 new StepsAreRecordedInOrder(),
+                new RecordedStepsContactNothing(),
                 new CheckpointsMatchTheReference(),
                 new SucceededJobIsComplete(),
                 new WeightsBelongToTheirStep(),
@@ -170,6 +171,9 @@ public interface Invariant {
 
     /** The worker starts a load, a validation batch or a snapshot. */
     default void onWork(SimWorker worker, Supplier<String> work) {}
+
+    /** The worker plays a leaf of this step against the outside world. */
+    default void onLivePlay(SimWorker worker, long generation, long step) {}
 
     default void onCheckpointLoad(SimWorker worker, List<Integer> buckets) {}
 

@@ -113,6 +113,7 @@ final class NoStepIsLost implements Invariant {
     /** Whether files or generations were lost, or the workers' state is suspect. */
     private static boolean isExcused(SimJob job) {
         return job.runJournalWentBack
+                || job.mayHaveLostReplies
                 || job.ledger.size() < job.maxStepAtFileLoss
                 || job.devices.record.rollback() != null;
     }

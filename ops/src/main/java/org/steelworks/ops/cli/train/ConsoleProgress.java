@@ -163,7 +163,8 @@ final class ConsoleProgress implements JobFollower.Listener {
                 type,
                 event.path("worker").asText(""),
                 seconds,
-                event.path("reason").asText()));
+                // The reason may quote an environment or a reward program.
+                event.path("reason").asText().replaceAll("[\\p{Cc}&&[^\\t\\n]]", "?")));
     }
 
     private void printWarning(JsonNode event) {

@@ -62,6 +62,28 @@ class ConsoleProgressTest {
     }
 
     @Test
+    void shouldSayWhyAWorkerWaits() {
+        StringWriter output = new StringWriter();
+        PrintWriter writer = new PrintWriter(output);
+        Streams streams = new Streams(InputStream.nullInputStream(), writer, writer, false);
+        ConsoleProgress progress = new ConsoleProgress(new StatusLine(streams, false, () -> 0), "");
+
+        progress.event(
+                JsonNodeFactory.instance.objectNode().put("type", "waiting").put("reason", "no worker is left"));
+        progress.event(JsonNodeFactory.instance
+                .objectNode()
+                .put("type", "waiting")
+                .put("worker", "a/w0")
+                .put("reason", "it is full\033[2J"));
+
+        assertThat(output.toString().lines())
+                .singleElement()
+                .asString()
+                .startsWith("  waiting a/w0: it is full")
+                .doesNotContain("\033");
+    }
+
+    @Test
     void shouldCountOneWorkerInTheSingular() {
         StringWriter output = new StringWriter();
         PrintWriter writer = new PrintWriter(output);
