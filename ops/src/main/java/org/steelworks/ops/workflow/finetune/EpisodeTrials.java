@@ -48,7 +48,7 @@ record EpisodeTrials(OutputFolder folder, RunSpec.Training run) {
         if (Files.exists(folder.initialEpisodesFile())) {
             return JSON.readValue(folder.initialEpisodesFile().toFile(), HeldOutEpisodes.class);
         }
-        console.note("Playing held-out episodes with the starting model");
+
         ObjectiveSpec.Grpo grpo = run.objective().grpo();
         HeldOutEpisodes.Limits limits = new HeldOutEpisodes.Limits(
                 grpo.promptTokens(), grpo.newTokens(), Integer.MAX_VALUE, TIME_FRACTION * budgetSeconds);

@@ -36,6 +36,9 @@ final class ModelTrials {
     }
 
     HeldOutEpisodes initialEpisodes(RunSpec.Training run) throws IOException {
+        if (local) {
+            reader.console().note("Playing held-out episodes with the starting model");
+        }
         double start = clock.getAsDouble();
         HeldOutEpisodes episodes = new EpisodeTrials(reader.folder(), run)
                 .before(reader.console(), device(run), reader.request().seconds());

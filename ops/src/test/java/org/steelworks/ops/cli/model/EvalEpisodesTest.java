@@ -121,25 +121,24 @@ class EvalEpisodesTest {
     void aFailingEnvironmentGivesNoScoreAndTheEvaluationResumes() throws IOException {
         server.setCapacity(2);
         server.setFaults(message -> message.at("/data/task").asInt() == 4
-                ? LoopbackEnvironment.Fault.EXECUTION_ERROR
+                ? LoopbackEnvironment.Fault.BINARY
                 : LoopbackEnvironment.Fault.NONE);
 
         CliRun failed = eval("out");
 
         assertThat(failed.exitCode()).isEqualTo(1);
         assertThat(failed.out()).isEmpty();
-        assertThat(failed.err()
-                        .lines()
-                        .filter(line -> line.contains(server.url()) && line.contains("the game crashed")))
-                .hasSizeGreaterThan(1);
+        assertThat(failed.err()).contains("the environment " + server.url());
 
-        server.setFaults(message -> LoopbackEnvironment.Fault.NONE);
+        server.failActions(LoopbackEnvironment.Fault.EXECUTION_ERROR, 1);
         int actions = server.actions();
         CliRun resumed = eval("out");
 
-        assertThat(resumed.err()).contains("4 samples were already done");
+        assertThat(resumed.err()).contains("4 samples were already done", "the game crashed");
         assertThat(scores(resumed).get("acc").asDouble()).isEqualTo(0.6);
-        assertThat(server.actions() - actions).isEqualTo(2);
+        assertThat(server.actions() - actions)
+                .as("the failed call, and the last episode")
+                .isEqualTo(1 + 2);
     }
 
     @Test

@@ -53,12 +53,11 @@ class FinetuneEpisodesSystemTest {
 
     @Test
     void shouldTrainOnEpisodesAndResumeAtAnotherUrl() throws IOException {
-        Object[] options = {"--turns=3", "--lora", "--set=train.steps=3", "--resume"};
+        Object[] options = {"--turns=3", "--lora", "--set=train.steps=3", "--set=train.global_batch=1", "--resume"};
         server.setCapacity(4);
         // The starting model plays 4 held-out episodes, and each step 4 more. An episode has two calls.
-        server.setFaults(message -> server.actions() > 2 * (4 + 4)
-                ? LoopbackEnvironment.Fault.EXECUTION_ERROR
-                : LoopbackEnvironment.Fault.NONE);
+        server.setFaults(message ->
+                server.actions() > 2 * (4 + 4) ? LoopbackEnvironment.Fault.BINARY : LoopbackEnvironment.Fault.NONE);
 
         CliRun failed = finetune(server.url(), options);
 
@@ -69,7 +68,7 @@ class FinetuneEpisodesSystemTest {
                         "a group has only 4 episodes",
                         "Tools:  lookup, finish",
                         "LoRA of rank 8",
-                        "the game crashed");
+                        "the environment " + server.url());
         assertThat(RunRecord.read(out.resolve("run")).steps()).isEqualTo(1);
         server.stop();
 
@@ -109,7 +108,7 @@ class FinetuneEpisodesSystemTest {
         CliRun run = succeeded(CliRun.of(
                 "finetune", model, "--data", files.get(0), files.get(1), "--out", out, "--set=train.steps=1"));
 
-        assertThat(run.err()).contains("so SFT; 20 to train on and 4 held out");
+        assertThat(run.err()).contains("conversations, so SFT");
         assertThat(out.resolve("model/model.safetensors")).exists();
     }
 

@@ -98,6 +98,44 @@ class FinetuneRuleTest {
         assertThat(choice.shape().upperLayersOnly()).isEqualTo(upperOnly);
     }
 
+    private static FinetuneRule episodeRule(int rows, int groupsAtOnce, boolean hasEndlessTasks) {
+        return new FinetuneRule(
+                new FinetuneRule.Model(350_000_000, 1024, 32_768, true, true, false),
+                new FinetuneRule.Data(RunKind.GRPO, rows, 36, List.of(300), 0)
+                        .withEpisodes(new FinetuneRule.Episodes(groupsAtOnce, hasEndlessTasks)),
+                FinetuneRule.Method.AUTO,
+                true);
+    }
+
+    @Test
+    void shouldTrainEpisodesOnACpuWithOneGroupAStepAndALowRate() {
+        FinetuneRule rule = episodeRule(200, 2, false);
+
+        FinetuneRule.Choice choice = rule.choose(new Laptop(16 * GIB), 40, 20);
+
+        assertThat(choice.shape()).isEqualTo(new FinetuneRule.StepConfig(true, 300, 1, 1, false, false));
+        assertThat(choice.learningRate()).isEqualTo(4e-5);
+        assertThat(choice.steps()).isBetween(8L, 39L);
+        assertThat(choice.timeWarnings()).isEmpty();
+        assertThat(rule.validates(new ValidationPlan(3, 31, 1), choice.shape())).isFalse();
+        assertThat(rule.validates(new ValidationPlan(3, 32, 1), choice.shape())).isTrue();
+    }
+
+    @Test
+    void shouldFitEpisodesToTheEnvironment() {
+        assertThat(episodeRule(10_000, 8, false)
+                        .choose(new RowLimit(64, 2), 600, 20)
+                        .shape()
+                        .microBatch())
+                .isEqualTo(4);
+        assertThat(episodeRule(10, 1, false)
+                        .choose(new RowLimit(64, 0), 900, 20)
+                        .steps())
+                .isEqualTo(100);
+        assertThat(episodeRule(10, 1, true).choose(new RowLimit(64, 0), 900, 20).steps())
+                .isGreaterThan(100);
+    }
+
     @Test
     void shouldQuantizeOnlyIfLoraDoesNotFit() {
         FinetuneRule rule = rule(SMALL, 10_000, List.of(40));

@@ -29,11 +29,13 @@ import org.steelworks.data.shard.ShardFile;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.EpisodeFixtures;
 import org.steelworks.ops.cli.SparseModel;
 import org.steelworks.ops.cli.finetune.CommandConsole;
 import org.steelworks.ops.cli.finetune.FinetuneCommand;
 import org.steelworks.ops.cli.recipe.RecipeAdvice;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
+import org.steelworks.ops.run.episode.LoopbackEnvironment;
 import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.ops.workflow.train.RecipeSteps;
 import picocli.CommandLine;
@@ -102,6 +104,62 @@ class PlannedRecipeTest {
                 throw new AssertionError(
                         "seed " + SEED + ", " + rows + " rows, " + gpus + " GPUs, " + request + ": " + e, e);
             }
+        }
+    }
+
+    private Request grpoRequest(Path model, Path data, List<String> reward, String... settings) {
+        return new Request(
+                model.toString(),
+                List.of(data),
+                List.of(),
+                Map.of(),
+                reward,
+                FinetuneRule.Method.AUTO,
+                10,
+                List.of(settings));
+    }
+
+    @Test
+    void shouldRecordAProgramsRewardsOnlyInNewRuns() throws Exception {
+        SampleData.shortenContext(tinyModel);
+        Path data = SampleData.PROMPTS.writeTraining(folder, 12);
+        Request request = grpoRequest(
+                tinyModel,
+                data,
+                List.of("sh", Files.writeString(folder.resolve("reward.sh"), "").toString()));
+
+        assertThat(plan(grpoRequest(tinyModel, data, List.of("gsm8k")), 1)
+                        .training()
+                        .objective()
+                        .grpo()
+                        .feedback()
+                        .recorded())
+                .isFalse();
+        assertThat(plan(request, 1).training().objective().grpo().feedback().recorded())
+                .isTrue();
+
+        // The last release wrote this recipe without the key.
+        Files.writeString(out.recipe(), Files.readString(out.recipe()).replace("    record: true\n", ""));
+        List<String> overrides = ResumedRequest.of(request, out).overrides();
+        assertThat(read(overrides).training().objective().grpo().feedback().recorded())
+                .isFalse();
+    }
+
+    @Test
+    void shouldShareAnEnvironmentsSessionsAmongTheGpus() throws Exception {
+        try (LoopbackEnvironment server = EpisodeFixtures.twoLookups()) {
+            server.setCapacity(32);
+            Recipe recipe = plan(
+                    grpoRequest(
+                            EpisodeFixtures.caller(folder.resolve("caller")),
+                            EpisodeFixtures.tasks(folder.resolve("tasks.jsonl"), 12),
+                            List.of(),
+                            "grpo.environment.url=" + server.url()),
+                    2);
+
+            assertThat(RecipeAdvice.of(recipe)).isEmpty();
+            assertThat(recipe.training().objective().grpo().completions()).isEqualTo(8);
+            assertThat(recipe.training().train().microBatch()).isEqualTo(2);
         }
     }
 

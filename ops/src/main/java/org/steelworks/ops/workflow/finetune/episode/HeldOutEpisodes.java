@@ -33,7 +33,7 @@ public record HeldOutEpisodes(int promptTokens, int newTokens, int available, Li
      * @param tokens the number of tokens after the prompt, with the replies
      */
     @SnakeCase
-    public record Played(String json, int promptTokens, int tokens, int sampledTokens) {
+    public record Played(String json, int tokens, int sampledTokens) {
         public JsonNode episode() {
             return CanonicalJson.read(json, "a held-out episode");
         }
@@ -79,7 +79,6 @@ public record HeldOutEpisodes(int promptTokens, int newTokens, int available, Li
                 for (Episode episode : runner.play(starts, queue)) {
                     played.add(new Played(
                             EpisodeJson.of(episode, settings.rewardNames()).toString(),
-                            episode.prompt().length,
                             episode.completion().length,
                             episode.sampledTokens()));
                 }
