@@ -46,6 +46,23 @@ class DataShowCommandTest {
                 .contains("1 left out: longer than data.sequence_length");
     }
 
+    @Test
+    void shouldShowTheRowsOfARunWithAnEnvironment() throws IOException {
+        writeRecipe("grpo", "{\"system\": \"Play.\", \"reset\": {\"level\": 2}, \"answer\": \"no number\"}", "{}");
+
+        CliRun text = CliRun.of(
+                "data", "show", folder.resolve("recipe.yaml"), "--set", "grpo.environment.url=http://127.0.0.1:1");
+
+        assertThat(text.exitCode()).as(text.err()).isZero();
+        assertThat(text.out())
+                .contains(
+                        "system: Play.",
+                        "after the reset {\"level\":2}",
+                        "after the reset {}",
+                        "2 used: as the start of episodes")
+                .doesNotContain("steelworks_episode");
+    }
+
     /** In the test tokenizer, a character's id is its byte value. Ids 260 and 261 start and end a message. */
     @Test
     void shouldPrintIdsAndLabelsAsJson() throws IOException {

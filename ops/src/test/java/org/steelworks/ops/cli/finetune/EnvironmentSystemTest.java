@@ -134,6 +134,7 @@ class EnvironmentSystemTest {
 
             Steel.ok("ledger", "verify", run.dir());
             assertThat(Steel.ok("blame", run.dir(), "--step", 2)).isNotBlank();
+            assertThat(Steel.ok("data", "show", run.dir(), "--step", 2)).contains("reset: {");
             TrainedRun fork = new TrainedRun(folder.resolve("fork"));
             Steel.ok("fork", run.dir(), "--at", 1, "--dir", fork.dir(), "--workers", 1);
 

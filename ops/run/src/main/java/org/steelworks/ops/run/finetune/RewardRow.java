@@ -157,7 +157,7 @@ record RewardRow(ObjectNode fields) {
         line.put(ProgramInput.PROMPT, prompt).put(ProgramInput.COMPLETION, completion);
         if (hasCurrentScoring()) {
             line.set(ProgramInput.ANSWER, fields.get(ProgramInput.ANSWER));
-            line.put(ProgramInput.CUT_OFF, isCutOff).remove(List.of(SCORING, EpisodeRow.FIELD));
+            line.put(ProgramInput.CUT_OFF, isCutOff).remove(SCORING);
         } else {
             line.set(ProgramInput.ANSWER, answer());
         }

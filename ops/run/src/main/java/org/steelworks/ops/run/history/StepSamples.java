@@ -1,6 +1,9 @@
 package org.steelworks.ops.run.history;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,6 +23,7 @@ import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.ledger.StepRecord;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.row.EpisodeRow;
 import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.order.SampleOrder;
 import org.steelworks.data.shard.SampleFinder;
@@ -124,7 +128,10 @@ public final class StepSamples implements AutoCloseable {
 
     private String text(int[] sample, IntPredicate highlighted, String open, String close) {
         if (spec.kind().readsPromptsOnly()) {
-            return decode(PromptSample.prompt(sample));
+            String prompt = decode(PromptSample.prompt(sample));
+            return spec.objective().grpo().feedback().hasEnvironment()
+                    ? (prompt.stripTrailing() + "\nreset: " + reset(PromptSample.row(sample))).stripLeading()
+                    : prompt;
         }
         if (!spec.kind().hasPairs()) {
             return decodeRow(sample, 0, sample.length, highlighted, open, close);
@@ -132,6 +139,14 @@ public final class StepSamples implements AutoCloseable {
         int width = PairSample.rows(sample, 1).length / 2;
         return "chosen: " + decodeRow(sample, 0, width, highlighted, open, close) + "\nrejected: "
                 + decodeRow(sample, width, 2 * width, highlighted, open, close);
+    }
+
+    private static String reset(String row) {
+        try {
+            return new ObjectMapper().readTree(row).path(EpisodeRow.RESET).toString();
+        } catch (JsonProcessingException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Decodes a row and highlights the selected tokens. A highlight never splits a multi-token character. */
