@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.io.ChildProcess;
@@ -34,6 +35,9 @@ final class RunningEpisode {
      */
     static final int MAX_CHARS_PER_TOKEN = 64;
 
+    /** The result of a call that follows the one which ended the episode. */
+    static final String NOT_SENT = "The episode has already ended.";
+
     private final ObjectiveSpec.Grpo settings;
     private final EpisodePlayer.Task task;
     private final int taskIndex;
@@ -49,6 +53,7 @@ final class RunningEpisode {
     private int[] pending;
 
     private Answer lastTurn = new Answer(new int[0], false);
+    private int lastActions;
     private boolean hasEnded;
     private boolean isCutOff;
 
@@ -106,6 +111,7 @@ final class RunningEpisode {
         if (!turn.hasStopToken()) {
             return List.of();
         }
+        lastActions = Math.max(1, parsed.calls().size());
         return tools.isEmpty()
                 ? List.of(new Action(null, parsed.content().strip()))
                 : parsed.calls().stream()
@@ -139,7 +145,10 @@ final class RunningEpisode {
             isCutOff = !lastTurn.hasStopToken();
             return;
         }
-        pending = conversation.addReplies(replies.stream().map(Reply::text).toList());
+        pending = conversation.addReplies(
+                Stream.concat(replies.stream().map(Reply::text), Stream.generate(() -> NOT_SENT))
+                        .limit(lastActions)
+                        .toList());
         boolean isDone = replies.get(replies.size() - 1).done();
         isCutOff = !isDone
                 && (turns.size() >= settings.feedback().environment().turns()

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.steelworks.core.json.Mappers.JSON;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
@@ -84,6 +85,15 @@ class EpisodesTest {
                 .containsExactly("D.", "A.(a)B.", "A.(a)too lo", "AAAA.", "AAAx.(aaa)x", "Aunfinish");
         assertThat(group).extracting(Episode::isCutOff).containsExactly(false, true, true, true, true, true);
         assertThat(group).extracting(episode -> episode.score().reward()).containsExactly(4.0, 3.0, 1.0, 4.0, 3.0, 0.0);
+    }
+
+    @Test
+    void shouldGiveAResultToTheCallsThatFollowTheEnd() {
+        Episode episode = play("ADB.|never.").get(0);
+
+        assertThat(episode.score().reward()).isEqualTo(1 + 4);
+        assertThat(episode.dialogue().toolCalls()).isEqualTo(2);
+        assertThat(episode.dialogue().messages().get(2).asText()).isEqualTo("ad" + RunningEpisode.NOT_SENT);
     }
 
     @Test
@@ -226,6 +236,9 @@ class EpisodesTest {
 
                 @Override
                 public int[] addReplies(List<String> replies) {
+                    String turn = messages.get(messages.size() - 1).asText();
+                    assertThat(replies).hasSize((int)
+                            turn.chars().filter(Character::isUpperCase).count());
                     messages.add(String.join("", replies));
                     return String.join("", replies).chars().toArray();
                 }
@@ -263,13 +276,19 @@ class EpisodesTest {
 
                 @Override
                 public List<List<Reply>> step(List<List<Action>> actions) {
-                    return actions.stream()
-                            .map(ofOne -> ofOne.stream()
-                                    .map(action -> reply(action.text().charAt(0)))
-                                    .toList())
-                            .toList();
+                    return actions.stream().map(World::untilDone).toList();
                 }
             });
+        }
+
+        private static List<Reply> untilDone(List<Action> actions) {
+            List<Reply> replies = new ArrayList<>();
+            for (Action action : actions) {
+                if (replies.stream().noneMatch(Reply::isDone)) {
+                    replies.add(reply(action.text().charAt(0)));
+                }
+            }
+            return replies;
         }
 
         private static Reply reply(char letter) {
