@@ -126,6 +126,14 @@ class FinetuneEpisodesSystemTest {
         server.setCapacity(1);
         assertThat(finetune(server.url()).err())
                 .contains("holds 1 episode at a time", "max_concurrent_envs of at least 8");
+        server.setStatuses(path -> 404);
+        for (CliRun failed : List.of(
+                finetune(server.url()),
+                CliRun.of("sample", model, "--prompts", tasks, "--out", out, "--environment", server.url()),
+                CliRun.of("eval", model, "--data", tasks, "--out", out, "--environment", server.url()))) {
+            assertThat(failed.exitCode()).isEqualTo(1);
+            assertThat(failed.err()).contains("the environment " + server.url(), "404");
+        }
         assertThat(out).doesNotExist();
     }
 }
