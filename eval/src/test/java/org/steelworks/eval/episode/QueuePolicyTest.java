@@ -12,12 +12,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.reward.Policy;
 import org.steelworks.core.reward.RewardFunction.Answer;
+import org.steelworks.eval.fixture.TinyModel;
 import org.steelworks.eval.inference.GenerationQueue;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
-import org.steelworks.ops.testkit.TinyModel;
 
 class QueuePolicyTest {
     private static final Sampling SAMPLING = new Sampling(1, 0, 1, 1, 7);
