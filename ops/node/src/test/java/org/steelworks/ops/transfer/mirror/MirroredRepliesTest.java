@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -20,6 +21,7 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.core.reward.ReplyKey;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.ops.remote.s3.MemoryS3;
+import org.steelworks.ops.remote.s3.S3Storage;
 import org.steelworks.ops.run.files.ReplyFiles;
 
 @Timeout(300)
@@ -125,6 +127,34 @@ class MirroredRepliesTest {
 
         assertThat(file).hasContent(intact);
         assertThat(ReplyFiles.reader(restored()).entries(key(3))).containsExactly("[3]");
+    }
+
+    @Test
+    void shouldIndexATerabyteAndRefuseAnIndexThatCouldNotBeRead() throws IOException {
+        train("1");
+        try (S3Storage storage = S3Storage.open(server.settings())) {
+            MirrorStore store = new MirrorStore(storage, run.mirror().url());
+            assertThat(commit(store, 1_000_000_000_000L)).isTrue();
+
+            assertThatThrownBy(() -> commit(store, 2_000_000_000_000L)).hasMessageContaining("no longer fit");
+            assertThat(store.read()
+                            .orElseThrow()
+                            .index()
+                            .file(FILE)
+                            .orElseThrow()
+                            .bytes())
+                    .isBetween(999_000_000_000L, 1_000_000_000_000L);
+        }
+    }
+
+    private static boolean commit(MirrorStore store, long bytes) throws IOException {
+        MirrorStore.Version version = store.read().orElseThrow();
+        MirrorIndex.Block block = new MirrorIndex.Block(100_000, MirroredReplies.BLOCK_BYTES, "0".repeat(64));
+        return store.commit(
+                version,
+                version.index()
+                        .nextWith(new MirrorIndex.StoredFile(
+                                FILE, 0, Collections.nCopies((int) (bytes / block.bytes()), block))));
     }
 
     @Test
