@@ -8,8 +8,8 @@ import org.steelworks.core.reward.ReplyRecord;
 /** A part of an entry of the record of replies. A whole entry may exceed the largest message. */
 @SuppressWarnings("ArrayRecordComponent")
 public record ReplyChunk(Digest128 entry, int entryBytes, int offset, byte[] bytes) {
-    /** Heartbeats use the same connection, so a chunk must take little time on a slow link. */
-    public static final int MAX_BYTES = 256 << 10;
+    /** It fits into Artery's default frame, and does not hold up heartbeats on a slow link. */
+    public static final int MAX_BYTES = 128 << 10;
 
     public static ReplyChunk of(ReplyEntry entry, int offset) {
         int end = Math.min(entry.bytes().length, offset + MAX_BYTES);

@@ -3,6 +3,7 @@ package org.steelworks.core.run;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -13,6 +14,7 @@ import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,14 +24,17 @@ import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.json.Mappers;
 import org.steelworks.core.protocol.ReplyChunk;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.ReplyEntry;
 import org.steelworks.core.reward.ReplyKey;
 import org.steelworks.core.reward.ReplyRecord;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.step.ReplyExchange;
+import org.steelworks.core.testkit.ActorKits;
 
 /** Connects a member's {@link ReplyExchange} to the desk, through a link that the test disturbs. */
 class ReplyDeskTest {
@@ -209,6 +214,30 @@ class ReplyDeskTest {
 
         assertThat(nowNs).isGreaterThanOrEqualTo(ReplyDesk.ABANDONED_NS);
         assertThat(stored()).containsExactly("unfit and small", LARGE);
+    }
+
+    @Test
+    void shouldSerializeEveryMessageWithAFullChunk() {
+        ReplyChunk chunk = ReplyChunk.of(ReplyEntry.of(LARGE), ReplyChunk.MAX_BYTES);
+        List<Object> messages = List.of(
+                new WorkerProtocol.ListReplies(SESSION, member(0)),
+                new WorkerProtocol.ReadReply(SESSION, member(0), chunk.entry(), 5),
+                new WorkerProtocol.AppendReply(SESSION, member(0), chunk),
+                new WorkerProtocol.RepliesListed(SESSION, List.of(chunk.entry()), true),
+                new WorkerProtocol.ReplyRead(SESSION, chunk),
+                new WorkerProtocol.ReplyChunkWanted(SESSION, chunk.entry(), 5),
+                new WorkerProtocol.RepliesUnusable(SESSION, "damaged"),
+                new WorkerProtocol.Awaiting(SESSION.run(), member(0), Reason.plain("full")));
+        ActorTestKit pekko = ActorKits.create();
+        try {
+            for (Object message : messages) {
+                assertThat(Mappers.JSON.<JsonNode>valueToTree(
+                                pekko.serializationTestKit().verifySerialization(message, false)))
+                        .isEqualTo(Mappers.JSON.valueToTree(message));
+            }
+        } finally {
+            pekko.shutdownTestKit();
+        }
     }
 
     @Test
