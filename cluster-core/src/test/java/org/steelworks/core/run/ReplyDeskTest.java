@@ -26,6 +26,7 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.json.Mappers;
 import org.steelworks.core.protocol.ReplyChunk;
+import org.steelworks.core.protocol.ReplyExchange;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
@@ -33,7 +34,6 @@ import org.steelworks.core.reward.ReplyEntry;
 import org.steelworks.core.reward.ReplyKey;
 import org.steelworks.core.reward.ReplyRecord;
 import org.steelworks.core.reward.RewardFailed;
-import org.steelworks.core.step.ReplyExchange;
 import org.steelworks.core.testkit.ActorKits;
 
 /** Connects a member's {@link ReplyExchange} to the desk, through a link that the test disturbs. */

@@ -10,11 +10,11 @@ import java.util.function.Consumer;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.progress.Activity;
+import org.steelworks.core.protocol.ReplyExchange;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.ReplyRecord;
 import org.steelworks.core.reward.RewardFailed;
-import org.steelworks.core.step.ReplyExchange;
 import org.steelworks.core.step.WaitReporter;
 
 /** Plays the episodes of a {@link SimWorker}'s leaves, with the production {@link ReplyExchange}. */

@@ -5,10 +5,10 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.protocol.ReplyExchange;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reward.ReplyKey;
 import org.steelworks.core.reward.ReplyRecord;
-import org.steelworks.core.step.ReplyExchange;
 import org.steelworks.gpu.model.ComputeCancelled;
 
 /**

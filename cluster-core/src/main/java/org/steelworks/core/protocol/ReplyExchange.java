@@ -1,8 +1,7 @@
-package org.steelworks.core.step;
+package org.steelworks.core.protocol;
 
 import java.util.function.Consumer;
 import org.steelworks.core.generation.Member;
-import org.steelworks.core.protocol.ReplyChunk;
 import org.steelworks.core.protocol.WorkerProtocol.AppendReply;
 import org.steelworks.core.protocol.WorkerProtocol.ListReplies;
 import org.steelworks.core.protocol.WorkerProtocol.ReadReply;
