@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.steelworks.core.spec.EnvironmentSpec;
-import org.steelworks.core.spec.EnvironmentUrl;
+import org.steelworks.core.reward.EnvironmentUrl;
 import org.steelworks.core.spec.FeedbackSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.recipe.TrackKeys;
 import org.steelworks.core.s3.S3Url;
-import org.steelworks.core.spec.EnvironmentUrl;
+import org.steelworks.core.reward.EnvironmentUrl;
 
 /**
  * The settings of {@code steel.access}, and the node's private paths. All paths are absolute and normalized.

@@ -12,7 +12,7 @@ import org.steelworks.core.hub.HubName;
 import org.steelworks.core.recipe.RecipeResource;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.s3.S3Url;
-import org.steelworks.core.spec.EnvironmentUrl;
+import org.steelworks.core.reward.EnvironmentUrl;
 import org.steelworks.ops.node.access.AccessRefused.Kind;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.remote.hub.Hub;

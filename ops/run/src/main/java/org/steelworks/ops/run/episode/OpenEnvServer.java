@@ -24,7 +24,7 @@ import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.reward.RewardFailed;
-import org.steelworks.core.spec.EnvironmentUrl;
+import org.steelworks.core.reward.EnvironmentUrl;
 import org.steelworks.ops.remote.http.HttpConnections;
 import org.steelworks.ops.remote.http.HttpFailure;
 import org.steelworks.ops.remote.http.JsonHttp;

@@ -1,4 +1,4 @@
-package org.steelworks.core.spec;
+package org.steelworks.core.reward;
 
 import java.net.URI;
 import java.net.URISyntaxException;
