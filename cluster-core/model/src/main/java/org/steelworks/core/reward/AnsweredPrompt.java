@@ -14,7 +14,7 @@ import org.steelworks.core.reward.Episode.Dialogue;
  * A prompt, the answers that the model generated for it in one step, and their rewards.
  *
  * @param sample the prompt's index in the run
- * @param reference the row's {@code answer}, or empty if it has none
+ * @param reference the row's reference answer, or empty if it has none
  * @param rewardNames the names of the {@link Scored#parts}
  * @param warning see {@link RewardFunction#warning}
  */

@@ -159,7 +159,7 @@ final class EpisodePlanner {
                     : EpisodeLengthRule.newTokens(before, turns);
             typical = List.of(
                     "grpo.prompt_tokens=" + Math.round(prompts.getAverage()),
-                    "grpo.new_tokens=" + EpisodeLengthRule.typicalTokens(before));
+                    "grpo.new_tokens=" + EpisodeLengthRule.typicalTokens(before, turns));
         }
         log("Sample: groups of " + run.objective().grpo().completions() + " episodes, with up to " + turns
                 + " turns and " + newTokens + " tokens after the prompt");

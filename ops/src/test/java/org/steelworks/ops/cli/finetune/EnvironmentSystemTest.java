@@ -1,5 +1,8 @@
 package org.steelworks.ops.cli.finetune;
 
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.ThreadLocalRandom;
+import org.steelworks.core.protocol.ReplyChunk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -55,7 +58,7 @@ class EnvironmentSystemTest {
                 kind: grpo
                 model: {init: model}
                 data: {train: [{path: tasks.jsonl}], validation: [{path: tasks.jsonl}]}
-                grpo: {completions: %d, prompt_tokens: 120, new_tokens: 90, environment: {url: "%s", turns: 4}}
+                grpo: {completions: %d, prompt_tokens: 120, new_tokens: 130, environment: {url: "%s", turns: 4}}
                 train:
                   steps: %d
                   global_batch: %d
@@ -111,8 +114,8 @@ class EnvironmentSystemTest {
 
     @Test
     void shouldRepeatARunWithARandomEnvironmentWithoutContactingIt() throws Exception {
-        try (LoopbackEnvironment first = LoopbackEnvironment.randomTextGame();
-                LoopbackEnvironment moved = LoopbackEnvironment.randomTextGame()) {
+        try (LoopbackEnvironment first = randomGame();
+                LoopbackEnvironment moved = randomGame()) {
             Path recipe = recipe(first);
             TrainedRun run = new TrainedRun(folder.resolve("run"));
             killEverything(start(recipe, run, 2), first, run, 1);
@@ -130,7 +133,8 @@ class EnvironmentSystemTest {
                     "grpo.environment.url=" + moved.url());
             assertThat(run.dir().resolve("ledger.jsonl")).content().startsWith(ledger);
             assertThat(moved.actions()).isPositive();
-            int contacts = first.contacts() + moved.contacts();
+            assertThat(Files.readAllLines(run.dir().resolve("replies/steps-1-100.jsonl"))).anyMatch(line -> line.length() > 2 * ReplyChunk.MAX_BYTES);
+int contacts = first.contacts() + moved.contacts();
 
             Steel.ok("ledger", "verify", run.dir());
             assertThat(Steel.ok("blame", run.dir(), "--step", 2)).isNotBlank();
@@ -173,7 +177,15 @@ class EnvironmentSystemTest {
         }
     }
 
-    private Process start(Path recipe, TrainedRun run, int workers, Object... more) throws IOException {
+    /** Its third reply is too long for the episode, and makes an entry of several chunks. */
+private static LoopbackEnvironment randomGame() {
+ return new LoopbackEnvironment(ScriptedGame.MESSAGE_SCHEMA, () -> {
+  AtomicInteger moves = new AtomicInteger();
+  return ScriptedGame.answering(move -> ScriptedGame.observation(moves.incrementAndGet() < 3 ? "Score " + ThreadLocalRandom.current().nextInt(10) : "é".repeat(100_000), Math.random(), false));
+ });
+}
+
+private Process start(Path recipe, TrainedRun run, int workers, Object... more) throws IOException {
         List<Object> arguments =
                 new ArrayList<>(List.of("train", recipe, "--dir", run.dir(), "--workers", workers, "--resume"));
         arguments.addAll(List.of(more));

@@ -25,28 +25,28 @@ public final class EpisodeLengthRule {
      * exceeds the limit of the trial.
      */
     public static int newTokens(HeldOutEpisodes trial, int turns) {
-        double sampled = 0;
+ int longest = trial.episodes().stream().mapToInt(HeldOutEpisodes.Played::tokens).max().orElse(0);
+ return (int) Math.min(trial.newTokens(), Math.ceil(1.25 * Math.max(longest, tokensOfAllTurns(trial, turns))) + SPARE_TOKENS);
+}
+
+/** Returns the length after the prompt for a step's time. Training lengthens episodes, so it counts all turns. */
+public static int typicalTokens(HeldOutEpisodes trial, int turns) {
+ return (int) Math.min(trial.newTokens(), Math.ceil(tokensOfAllTurns(trial, turns)));
+}
+
+private static double tokensOfAllTurns(HeldOutEpisodes trial, int turns) { double sampled = 0;
         double replied = 0;
         double allTurns = 0;
-        double longest = 0;
+        
         for (HeldOutEpisodes.Played played : trial.episodes()) {
             sampled += played.sampledTokens();
             replied += played.tokens() - played.sampledTokens();
             allTurns += played.turns();
-            longest = Math.max(longest, played.tokens());
+            
         }
         double turn = sampled / allTurns;
         double replies = allTurns - trial.episodes().size();
         double reply = replies == 0 ? turn : replied / replies;
-        double whole = Math.max(longest, turns * turn + (turns - 1) * reply);
-        return (int) Math.min(trial.newTokens(), Math.ceil(1.25 * whole) + SPARE_TOKENS);
-    }
-
-    /** Returns the typical length after the prompt, which a step's time depends on. */
-    public static int typicalTokens(HeldOutEpisodes trial) {
-        return (int) Math.ceil(trial.episodes().stream()
-                .mapToInt(HeldOutEpisodes.Played::tokens)
-                .average()
-                .orElseThrow());
-    }
+return turns * turn + (turns - 1) * reply;
+}
 }
