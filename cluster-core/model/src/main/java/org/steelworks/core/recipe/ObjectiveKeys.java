@@ -13,8 +13,8 @@ import static org.steelworks.core.recipe.RecipeKeys.key;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
-import org.steelworks.core.spec.EnvironmentSpec;
 import org.steelworks.core.reward.EnvironmentUrl;
+import org.steelworks.core.spec.EnvironmentSpec;
 import org.steelworks.core.spec.FeedbackSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 

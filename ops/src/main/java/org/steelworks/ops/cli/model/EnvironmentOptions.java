@@ -1,8 +1,8 @@
 package org.steelworks.ops.cli.model;
 
 import java.util.Optional;
-import org.steelworks.core.spec.EnvironmentSpec;
 import org.steelworks.core.reward.EnvironmentUrl;
+import org.steelworks.core.spec.EnvironmentSpec;
 import picocli.CommandLine.Option;
 
 /** The options that name an environment. */

@@ -1,8 +1,5 @@
 package org.steelworks.ops.cli.finetune;
 
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.ThreadLocalRandom;
-import org.steelworks.core.protocol.ReplyChunk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -13,10 +10,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.protocol.ReplyChunk;
 import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.cli.SteelProcess;
 import org.steelworks.ops.cli.TrainedRun;
@@ -133,8 +133,9 @@ class EnvironmentSystemTest {
                     "grpo.environment.url=" + moved.url());
             assertThat(run.dir().resolve("ledger.jsonl")).content().startsWith(ledger);
             assertThat(moved.actions()).isPositive();
-            assertThat(Files.readAllLines(run.dir().resolve("replies/steps-1-100.jsonl"))).anyMatch(line -> line.length() > 2 * ReplyChunk.MAX_BYTES);
-int contacts = first.contacts() + moved.contacts();
+            assertThat(Files.readAllLines(run.dir().resolve("replies/steps-1-100.jsonl")))
+                    .anyMatch(line -> line.length() > 2 * ReplyChunk.MAX_BYTES);
+            int contacts = first.contacts() + moved.contacts();
 
             Steel.ok("ledger", "verify", run.dir());
             assertThat(Steel.ok("blame", run.dir(), "--step", 2)).isNotBlank();
@@ -178,14 +179,19 @@ int contacts = first.contacts() + moved.contacts();
     }
 
     /** Its third reply is too long for the episode, and makes an entry of several chunks. */
-private static LoopbackEnvironment randomGame() {
- return new LoopbackEnvironment(ScriptedGame.MESSAGE_SCHEMA, () -> {
-  AtomicInteger moves = new AtomicInteger();
-  return ScriptedGame.answering(move -> ScriptedGame.observation(moves.incrementAndGet() < 3 ? "Score " + ThreadLocalRandom.current().nextInt(10) : "é".repeat(100_000), Math.random(), false));
- });
-}
+    private static LoopbackEnvironment randomGame() {
+        return new LoopbackEnvironment(ScriptedGame.MESSAGE_SCHEMA, () -> {
+            AtomicInteger moves = new AtomicInteger();
+            return ScriptedGame.answering(move -> ScriptedGame.observation(
+                    moves.incrementAndGet() < 3
+                            ? "Score " + ThreadLocalRandom.current().nextInt(10)
+                            : "é".repeat(100_000),
+                    Math.random(),
+                    false));
+        });
+    }
 
-private Process start(Path recipe, TrainedRun run, int workers, Object... more) throws IOException {
+    private Process start(Path recipe, TrainedRun run, int workers, Object... more) throws IOException {
         List<Object> arguments =
                 new ArrayList<>(List.of("train", recipe, "--dir", run.dir(), "--workers", workers, "--resume"));
         arguments.addAll(List.of(more));

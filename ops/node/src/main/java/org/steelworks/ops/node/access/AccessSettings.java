@@ -12,8 +12,8 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.recipe.TrackKeys;
-import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.reward.EnvironmentUrl;
+import org.steelworks.core.s3.S3Url;
 
 /**
  * The settings of {@code steel.access}, and the node's private paths. All paths are absolute and normalized.

@@ -25,28 +25,32 @@ public final class EpisodeLengthRule {
      * exceeds the limit of the trial.
      */
     public static int newTokens(HeldOutEpisodes trial, int turns) {
- int longest = trial.episodes().stream().mapToInt(HeldOutEpisodes.Played::tokens).max().orElse(0);
- return (int) Math.min(trial.newTokens(), Math.ceil(1.25 * Math.max(longest, tokensOfAllTurns(trial, turns))) + SPARE_TOKENS);
-}
+        int longest = trial.episodes().stream()
+                .mapToInt(HeldOutEpisodes.Played::tokens)
+                .max()
+                .orElse(0);
+        return (int) Math.min(
+                trial.newTokens(), Math.ceil(1.25 * Math.max(longest, tokensOfAllTurns(trial, turns))) + SPARE_TOKENS);
+    }
 
-/** Returns the length after the prompt for a step's time. Training lengthens episodes, so it counts all turns. */
-public static int typicalTokens(HeldOutEpisodes trial, int turns) {
- return (int) Math.min(trial.newTokens(), Math.ceil(tokensOfAllTurns(trial, turns)));
-}
+    /** Returns the length after the prompt for a step's time. Training lengthens episodes, so it counts all turns. */
+    public static int typicalTokens(HeldOutEpisodes trial, int turns) {
+        return (int) Math.min(trial.newTokens(), Math.ceil(tokensOfAllTurns(trial, turns)));
+    }
 
-private static double tokensOfAllTurns(HeldOutEpisodes trial, int turns) { double sampled = 0;
+    private static double tokensOfAllTurns(HeldOutEpisodes trial, int turns) {
+        double sampled = 0;
         double replied = 0;
         double allTurns = 0;
-        
+
         for (HeldOutEpisodes.Played played : trial.episodes()) {
             sampled += played.sampledTokens();
             replied += played.tokens() - played.sampledTokens();
             allTurns += played.turns();
-            
         }
         double turn = sampled / allTurns;
         double replies = allTurns - trial.episodes().size();
         double reply = replies == 0 ? turn : replied / replies;
-return turns * turn + (turns - 1) * reply;
-}
+        return turns * turn + (turns - 1) * reply;
+    }
 }

@@ -25,14 +25,16 @@ class EpisodeLengthRuleTest {
     }
 
     @Test
-void aStepIsTimedWithAllTurns() {
- List<HeldOutEpisodes.Played> episodes = List.of(played(2, 40, 16), played(1, 20, 0));
- assertThat(EpisodeLengthRule.typicalTokens(new HeldOutEpisodes(300, 1024, 2, episodes), 4)).isEqualTo(4 * 20 + 3 * 16);
- assertThat(EpisodeLengthRule.typicalTokens(new HeldOutEpisodes(300, 100, 2, episodes), 4)).isEqualTo(100);
-}
+    void aStepIsTimedWithAllTurns() {
+        List<HeldOutEpisodes.Played> episodes = List.of(played(2, 40, 16), played(1, 20, 0));
+        assertThat(EpisodeLengthRule.typicalTokens(new HeldOutEpisodes(300, 1024, 2, episodes), 4))
+                .isEqualTo(4 * 20 + 3 * 16);
+        assertThat(EpisodeLengthRule.typicalTokens(new HeldOutEpisodes(300, 100, 2, episodes), 4))
+                .isEqualTo(100);
+    }
 
-@Test
-void theLimitsStayWithinTheContext() {
+    @Test
+    void theLimitsStayWithinTheContext() {
         assertThat(EpisodeLengthRule.promptTokens(200, 4096)).isEqualTo(316);
         assertThat(EpisodeLengthRule.promptTokens(200, 256)).isEqualTo(228);
         assertThat(EpisodeLengthRule.trialTokens(4, 4096)).isEqualTo(1024);
