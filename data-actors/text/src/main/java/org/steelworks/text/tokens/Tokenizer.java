@@ -10,10 +10,12 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.IntStream;
 import org.steelworks.text.bpe.ByteLevelBpe;
+import org.steelworks.text.bpe.IdBuffer;
 import org.steelworks.text.chat.ChatRenderer;
 import org.steelworks.text.chat.ModelTemplate;
 import org.steelworks.text.chat.ReasoningTags;
@@ -136,6 +138,15 @@ public final class Tokenizer implements AutoCloseable {
      */
     public int[] encode(String text) {
         return engine.encode(requireValid(text));
+    }
+
+    /**
+     * Appends the IDs that {@link #encode(String)} gives for the text {@code utf8[offset, offset + length)}. The caller
+     * must have checked that these bytes are valid UTF-8.
+     */
+    public void encode(byte[] utf8, int offset, int length, IdBuffer ids) {
+        Objects.checkFromIndexSize(offset, length, utf8.length);
+        engine.encode(utf8, offset, offset + length, ids);
     }
 
     /**
