@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.UnaryOperator;
-import org.steelworks.gpu.model.KvCache;
+import org.steelworks.gpu.cache.KvCache;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**

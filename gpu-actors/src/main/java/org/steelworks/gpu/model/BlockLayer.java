@@ -9,6 +9,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.Block;
 import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.gpu.cache.KvStore;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.TensorScope;

@@ -5,6 +5,7 @@ import java.util.List;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.gpu.cache.KvStore;
 import org.steelworks.gpu.kernel.Kernel;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.DeviceTensor;

@@ -1,5 +1,6 @@
 package org.steelworks.gpu.model;
 
+import org.steelworks.gpu.cache.KvStore;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**

@@ -3,6 +3,7 @@ package org.steelworks.gpu.model;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.gpu.cache.KvStore;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.TensorScope;

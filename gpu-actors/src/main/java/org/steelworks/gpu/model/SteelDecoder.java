@@ -10,6 +10,11 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.EndTokenMove;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.cache.KvCache;
+import org.steelworks.gpu.cache.KvPool;
+import org.steelworks.gpu.cache.KvStore;
+import org.steelworks.gpu.cache.SeparateCaches;
+import org.steelworks.gpu.cache.StateCaches;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.objective.TokenObjective;
@@ -80,7 +85,7 @@ public final class SteelDecoder implements AutoCloseable {
         TrainSpec.Device device = placement() == Placement.CUDA ? TrainSpec.Device.CUDA : TrainSpec.Device.CPU;
         this.decoding = new DecodingPlan(table.spec(), device, precision, cachedPositions);
         if (decoding.usesGeneralBlock()) {
-            this.kvStore = new StateCaches(library, table.spec());
+            this.kvStore = new StateCaches(library, table.spec(), Spans::ofCached);
         } else if (decoding.usesKvPool()) {
             this.kvStore = new KvPool(library, decoding, network.head::dropCachedLmHead);
         } else {

@@ -15,10 +15,10 @@ import org.steelworks.core.reward.Policy;
 import org.steelworks.core.reward.Policy.Request;
 import org.steelworks.core.reward.RewardFunction.Answer;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.gpu.cache.KvCache;
 import org.steelworks.gpu.generate.BatchGenerator;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.gpu.generate.SamplingRule;
-import org.steelworks.gpu.model.KvCache;
 
 /**
  * Generates the turns of several groups of sequences in rounds, and keeps their caches between the rounds. Equal

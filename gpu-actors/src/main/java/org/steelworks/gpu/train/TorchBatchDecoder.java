@@ -3,8 +3,8 @@ package org.steelworks.gpu.train;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.ObjIntConsumer;
+import org.steelworks.gpu.cache.KvCache;
 import org.steelworks.gpu.model.DeviceVectors;
-import org.steelworks.gpu.model.KvCache;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.tensor.DeviceTensor;
 

@@ -12,6 +12,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
+import org.steelworks.gpu.cache.KvCache;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.KeptKernels;
 import org.steelworks.gpu.fixture.OnDevice;

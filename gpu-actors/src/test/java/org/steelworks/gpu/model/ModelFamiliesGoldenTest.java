@@ -26,6 +26,7 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.HostTensor;
+import org.steelworks.gpu.cache.KvCache;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.SharedPrefixPasses;

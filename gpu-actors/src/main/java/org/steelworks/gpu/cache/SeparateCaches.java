@@ -1,9 +1,10 @@
-package org.steelworks.gpu.model;
+package org.steelworks.gpu.cache;
 
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -14,13 +15,13 @@ import org.steelworks.gpu.tensor.TensorScope;
  * An unpooled KV store. Each sequence has its own fp32 key and value tensors per layer, of shape [1, kv heads,
  * capacity, head size]. Device thread only.
  */
-final class SeparateCaches implements KvStore {
+public final class SeparateCaches implements KvStore {
     private final KernelLibrary library;
     private final ModelSpec spec;
     /** Each cache's tensors: the first layer's keys and values, then the second layer's, and so on. */
     private final Map<KvCache, List<DeviceTensor>> tensors = new HashMap<>();
 
-    SeparateCaches(KernelLibrary library, ModelSpec spec) {
+    public SeparateCaches(KernelLibrary library, ModelSpec spec) {
         this.library = library;
         this.spec = spec;
     }
@@ -51,8 +52,8 @@ final class SeparateCaches implements KvStore {
 
     @Override
     public void copy(KvCache from, KvCache to, int first, int end) {
-        List<DeviceTensor> sourceAndTarget = new ArrayList<>(tensors.get(from));
-        sourceAndTarget.addAll(tensors.get(to));
+        List<DeviceTensor> sourceAndTarget = new ArrayList<>(tensorsOf(from));
+        sourceAndTarget.addAll(tensorsOf(to));
         try (DeviceTensor range = library.memory().integers(first, end)) {
             library.kernel("copy_positions")
                     .callWithList(sourceAndTarget, range)
@@ -66,10 +67,13 @@ final class SeparateCaches implements KvStore {
         return new Arguments(scope.own(library.memory().integers(pastLengths)), layer -> layerTensors(caches, layer));
     }
 
+    private List<DeviceTensor> tensorsOf(KvCache cache) {
+        return Objects.requireNonNull(tensors.get(cache), "the cache is closed");
+    }
+
     private List<DeviceTensor> layerTensors(List<KvCache> caches, int layer) {
         return Stream.of(2 * layer, 2 * layer + 1)
-                .flatMap(
-                        index -> caches.stream().map(cache -> tensors.get(cache).get(index)))
+                .flatMap(index -> caches.stream().map(cache -> tensorsOf(cache).get(index)))
                 .toList();
     }
 

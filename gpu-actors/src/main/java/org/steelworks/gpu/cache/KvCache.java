@@ -1,4 +1,4 @@
-package org.steelworks.gpu.model;
+package org.steelworks.gpu.cache;
 
 /**
  * What all layers remember of one sequence: keys and values, or the states of other layers. The weights must not change
@@ -24,7 +24,8 @@ public final class KvCache implements AutoCloseable {
         return length;
     }
 
-    void advance(int positions) {
+    /** Called when all layers have added so many positions. */
+    public void advance(int positions) {
         store.commit(this);
         length += positions;
     }

@@ -1,10 +1,11 @@
-package org.steelworks.gpu.model;
+package org.steelworks.gpu.cache;
 
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -19,8 +20,13 @@ import org.steelworks.gpu.tensor.TensorScope;
  * modifies, so a copy shares their memory. Only full attention can be cut back to any position. All other layers
  * forget, so they return only to a {@linkplain KvCache#snapshot snapshot}. Device thread only.
  */
-final class StateCaches implements KvStore {
+public final class StateCaches implements KvStore {
     private static final int TENSORS_PER_LAYER = 2;
+
+    /** Builds the kernels' {@code spans} of a pass whose first rows continue cached sequences. */
+    public interface CachedSpans {
+        long[] of(int sequences, int rows, int length);
+    }
 
     private static final class Entry {
         final List<DeviceTensor> states = new ArrayList<>();
@@ -32,10 +38,12 @@ final class StateCaches implements KvStore {
 
     private final KernelLibrary library;
     private final ModelSpec spec;
+    private final CachedSpans spans;
     private final Map<KvCache, Entry> entries = new HashMap<>();
 
-    StateCaches(KernelLibrary library, ModelSpec spec) {
+    public StateCaches(KernelLibrary library, ModelSpec spec, CachedSpans spans) {
         this.library = library;
+        this.spans = spans;
         this.spec = spec;
     }
 
@@ -60,7 +68,7 @@ final class StateCaches implements KvStore {
 
     @Override
     public void snapshot(KvCache cache) {
-        Entry entry = entries.get(cache);
+        Entry entry = entryOf(cache);
         if (needsSnapshots() && !entry.snapshots.containsKey(cache.length())) {
             entry.snapshots.put(
                     cache.length(),
@@ -72,7 +80,7 @@ final class StateCaches implements KvStore {
 
     @Override
     public int reusableLength(KvCache cache, int end) {
-        Entry entry = entries.get(cache);
+        Entry entry = entryOf(cache);
         if (!needsSnapshots() || (end == cache.length() && !entry.interrupted)) {
             return end;
         }
@@ -82,7 +90,7 @@ final class StateCaches implements KvStore {
 
     @Override
     public int snapshots(KvCache cache) {
-        return (int) entries.get(cache).snapshots.keySet().stream()
+        return (int) entryOf(cache).snapshots.keySet().stream()
                 .filter(position -> position < cache.length())
                 .count();
     }
@@ -90,13 +98,13 @@ final class StateCaches implements KvStore {
     @Override
     public void copy(KvCache from, KvCache to, int first, int end) {
         if (first < end) {
-            restore(from, entries.get(to), end);
+            restore(from, entryOf(to), end);
         }
     }
 
     @Override
     public void truncate(KvCache cache, int end) {
-        Entry entry = entries.get(cache);
+        Entry entry = entryOf(cache);
         restore(cache, entry, end);
         Map<Integer, List<DeviceTensor>> later = entry.snapshots.tailMap(end, false);
         later.values().forEach(StateCaches::close);
@@ -108,7 +116,7 @@ final class StateCaches implements KvStore {
         if (reusableLength(cache, end) != end) {
             throw new IllegalArgumentException("a cache of " + cache.length() + " positions has no snapshot at " + end);
         }
-        Entry source = entries.get(cache);
+        Entry source = entryOf(cache);
         List<DeviceTensor> forgetting = source.snapshots.getOrDefault(end, source.states);
         List<DeviceTensor> states = collect(
                 index -> forgets(index) ? share(forgetting.get(index), 0) : share(source.states.get(index), end));
@@ -120,12 +128,12 @@ final class StateCaches implements KvStore {
 
     @Override
     public Arguments arguments(List<KvCache> caches, int rows, int tokens, TensorScope scope) {
-        List<Entry> sequences = caches.stream().map(entries::get).toList();
+        List<Entry> sequences = caches.stream().map(this::entryOf).toList();
         if (sequences.stream().anyMatch(entry -> entry.interrupted)) {
             throw new IllegalStateException("a cache cannot continue after a pass that was cancelled or failed");
         }
         return new Arguments(
-                scope.own(library.memory().integers(Spans.ofCached(caches.size(), rows, tokens))),
+                scope.own(library.memory().integers(spans.of(caches.size(), rows, tokens))),
                 layer -> sequences.stream()
                         .flatMap(entry -> ofLayer(entry.states, layer).stream())
                         .toList(),
@@ -144,7 +152,7 @@ final class StateCaches implements KvStore {
 
     @Override
     public void commit(KvCache cache) {
-        entries.get(cache).interrupted = false;
+        entryOf(cache).interrupted = false;
     }
 
     @Override
@@ -154,6 +162,10 @@ final class StateCaches implements KvStore {
             close(entry.states);
             entry.snapshots.values().forEach(StateCaches::close);
         }
+    }
+
+    private Entry entryOf(KvCache cache) {
+        return Objects.requireNonNull(entries.get(cache), "the cache is closed");
     }
 
     private boolean forgets(int index) {

@@ -1,4 +1,4 @@
-package org.steelworks.gpu.model;
+package org.steelworks.gpu.cache;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.stream.LongStream;
 import org.steelworks.core.spec.AttentionSpec;
@@ -23,7 +24,7 @@ import org.steelworks.gpu.tensor.TensorScope;
  * <p>If no gap fits a new cache, the pool compacts, and grows only if that is not enough. It frees its memory when its
  * last cache is closed. Results depend neither on the pool's size nor on a cache's offset. Device thread only.
  */
-final class KvPool implements KvStore {
+public final class KvPool implements KvStore {
     private final KernelLibrary library;
     private final DecodingPlan plan;
     private final AttentionSpec attention;
@@ -34,7 +35,7 @@ final class KvPool implements KvStore {
     private int size;
 
     /** @param onEmpty runs when the last cache is closed */
-    KvPool(KernelLibrary library, DecodingPlan plan, Runnable onEmpty) {
+    public KvPool(KernelLibrary library, DecodingPlan plan, Runnable onEmpty) {
         this.library = library;
         this.plan = plan;
         this.attention = plan.model().attention();
@@ -67,9 +68,13 @@ final class KvPool implements KvStore {
         return true;
     }
 
+    private int offsetOf(KvCache cache) {
+        return Objects.requireNonNull(offsets.get(cache), "the cache is closed");
+    }
+
     private List<KvCache> cachesByOffset() {
         return offsets.keySet().stream()
-                .sorted(Comparator.comparing(offsets::get))
+                .sorted(Comparator.comparing(this::offsetOf))
                 .toList();
     }
 
@@ -77,10 +82,10 @@ final class KvPool implements KvStore {
     private OptionalInt findGap(int positions) {
         int nextFree = 0;
         for (KvCache cache : cachesByOffset()) {
-            if (offsets.get(cache) - nextFree >= positions) {
+            if (offsetOf(cache) - nextFree >= positions) {
                 break;
             }
-            nextFree = offsets.get(cache) + cache.capacity();
+            nextFree = offsetOf(cache) + cache.capacity();
         }
         return size - nextFree >= positions ? OptionalInt.of(nextFree) : OptionalInt.empty();
     }
@@ -93,8 +98,8 @@ final class KvPool implements KvStore {
         int nextFree = 0;
         int staged = 0;
         for (KvCache cache : cachesByOffset()) {
-            if (offsets.get(cache) != nextFree && cache.length() > 0) {
-                toStageRanges.add(staged).add(offsets.get(cache)).add(cache.length());
+            if (offsetOf(cache) != nextFree && cache.length() > 0) {
+                toStageRanges.add(staged).add(offsetOf(cache)).add(cache.length());
                 fromStageRanges.add(nextFree).add(staged).add(cache.length());
                 staged += cache.length();
             }
@@ -176,8 +181,8 @@ final class KvPool implements KvStore {
 
     @Override
     public void copy(KvCache from, KvCache to, int first, int end) {
-        long target = offsets.get(to);
-        long source = offsets.get(from);
+        long target = offsetOf(to);
+        long source = offsetOf(from);
         layers.forEach(layer -> copyRanges(layer, layer, target + first, source + first, end - first));
     }
 
@@ -195,12 +200,12 @@ final class KvPool implements KvStore {
             KvCache cache = caches.get(isPadding ? 0 : row);
             bounds.asIntBuffer()
                     .put(row, row * queries)
-                    .put(columns + row, row == rows ? size : offsets.get(cache))
+                    .put(columns + row, row == rows ? size : offsetOf(cache))
                     .put(2 * columns + row, isPadding ? 1 : cache.length() + tokens);
         }
         DeviceTensor onDevice = scope.own(library.toDevice(bounds, DType.I32, 3, columns));
         long[] writeOffsets = caches.stream()
-                .mapToLong(cache -> (long) offsets.get(cache) + cache.length())
+                .mapToLong(cache -> (long) offsetOf(cache) + cache.length())
                 .toArray();
         return new Arguments(
                 scope.own(library.memory().integers(writeOffsets)), layer -> List.of(layers.get(layer), onDevice));

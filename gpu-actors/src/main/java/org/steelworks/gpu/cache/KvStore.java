@@ -1,4 +1,4 @@
-package org.steelworks.gpu.model;
+package org.steelworks.gpu.cache;
 
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -7,7 +7,7 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.TensorScope;
 
 /** Allocates and owns the device memory of a decoder's {@link KvCache}s. Device thread only. */
-interface KvStore {
+public interface KvStore {
     /**
      * The cache inputs of the kernels {@code layer_cached} and {@code block_forward}.
      *
@@ -20,7 +20,7 @@ interface KvStore {
             IntFunction<List<DeviceTensor>> caches,
             BiConsumer<Integer, List<DeviceTensor>> replace) {
         /** For kernels that write into the given tensors. */
-        Arguments(DeviceTensor pastPositions, IntFunction<List<DeviceTensor>> caches) {
+        public Arguments(DeviceTensor pastPositions, IntFunction<List<DeviceTensor>> caches) {
             this(pastPositions, caches, (layer, states) -> {
                 throw new IllegalStateException("this store has no replaceable states");
             });
