@@ -73,10 +73,12 @@ public record ExampleCounts(
         List<String> lines = new ArrayList<>();
         formats.forEach(
                 (format, count) -> lines.add(InputReport.escapeControlCharacters(format) + ": " + formatCount(count)));
-        lines.add(formatCount(used) + " of " + formatCount(rows) + (rows == 1 ? " row" : " rows")
-                + " used; tokens: median "
-                + formatCount(lengths.median()) + ", 95 % up to " + formatCount(lengths.most()) + ", longest "
-                + formatCount(lengths.longest()));
+        // A task of an environment may have no prompt, and then it has no tokens yet.
+        String tokens = used > 0 && lengths.longest() == 0
+                ? ""
+                : "; tokens: median " + formatCount(lengths.median()) + ", 95 % up to " + formatCount(lengths.most())
+                        + ", longest " + formatCount(lengths.longest());
+        lines.add(formatCount(used) + " of " + formatCount(rows) + (rows == 1 ? " row" : " rows") + " used" + tokens);
         notes.forEach((note, count) -> lines.add(formatCount(count) + " used: " + note));
         leftOut.forEach((cause, count) -> lines.add(formatCount(count) + " left out: " + cause));
         setAside.forEach((cause, count) -> lines.add(formatCount(count) + " no examples: " + cause));

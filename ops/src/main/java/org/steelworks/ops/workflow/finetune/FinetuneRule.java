@@ -717,8 +717,9 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
             lines.add("Layers: only the upper half is adapted, so that more examples fit into the time");
         }
         lines.add(format(
-                "Batch:  about %.0f examples per step, in sequences of up to %,d tokens%s; %s",
+                "Batch:  about %.0f %s per step, in sequences of up to %,d tokens%s; %s",
                 examples(shape),
+                Math.round(examples(shape)) == 1 ? "example" : "examples",
                 shape.length(),
                 shape.activationCheckpointing() ? ", with activation checkpointing to fit into memory" : "",
                 data.kind().readsPromptsOnly() && shape.microBatch() > 2

@@ -40,7 +40,8 @@ class EnvironmentGuideSystemTest {
                             .replace("ibm-granite/granite-4.0-350m", model.toString())
                             .replace("http://127.0.0.1:8100", server.url())
                             .replace("steps=20", "steps=2")))
-                    .anyMatch(line -> line.contains("It is step 2 of 2"));
+                    .anyMatch(line -> line.contains("It is step 2 of 2"))
+                    .noneMatch(line -> line.contains("about 1 examples") || line.contains("longest 0"));
             assertThat(folder.resolve("rooms/tuned/run/completions-1.jsonl"))
                     .content()
                     .contains("lookup", "room number");
