@@ -33,7 +33,10 @@ public enum Arithmetic {
     V6,
     /** The loss of V6 with the update and the kernels of V4, for {@code train.kernels: libtorch}. */
     V6_LIBTORCH,
-    /** The steps of V6, so only jobs record it. Their new fine-tuning runs get the validation rule {@code pooled}. */
+    /**
+     * The general block computes its examples, and the rows that it decodes, in batches. A job's new fine-tuning run
+     * gets the validation rule {@code pooled}.
+     */
     V7;
 
     /** The version used for inference, and by default for new runs. */
@@ -122,6 +125,11 @@ public enum Arithmetic {
         return isAtLeast(V6);
     }
 
+    /** Whether the general block computes the examples of a pass, and the rows that it decodes, in batches. */
+    public boolean batchesSpans() {
+        return isAtLeast(V7);
+    }
+
     /** Whether a job's new fine-tuning run has the validation rule {@code pooled} by default. */
     public boolean poolsValidation() {
         return isAtLeast(V7);
@@ -151,8 +159,10 @@ public enum Arithmetic {
             case V3 -> kind.imitatesAnswers() && !V2.skipsMaskedLogits(model) ? V3 : V2.forRun(model, objective);
             case V4 -> kind.imitatesAnswers() ? V4 : V3.forRun(model, objective);
             case V5 -> V5;
-            case V6, V7 -> kind.hasRewards() ? V6 : V5;
+            case V6 -> kind.hasRewards() ? V6 : V5;
             case V6_LIBTORCH -> kind.hasRewards() ? V6_LIBTORCH : V4.forRun(model, objective);
+            // The model alone does not tell whether V7 changes a run. The teacher and the length of a row count too.
+            case V7 -> V7;
         };
     }
 

@@ -74,9 +74,10 @@ class ArithmeticTest {
 
     @ParameterizedTest
     @CsvSource({
-        "V7, grpo, auto, V6",
+        "V7, grpo, auto, V7",
         "V7, grpo, libtorch, V6_LIBTORCH",
-        "V7, sft, auto, V5",
+        "V7, sft, auto, V7",
+        "V7, sft, libtorch, V4",
         "V6, grpo, auto, V6",
         "V6, grpo, libtorch, V6_LIBTORCH",
         "V6, dpo, auto, V5",
@@ -85,7 +86,7 @@ class ArithmeticTest {
         "V5, grpo, auto, V5",
         "V5, grpo, libtorch, V2"
     })
-    void shouldChangeOnlyTheNewGrpoRunsOfThisRelease(
+    void shouldStartARunWithTheVersionOfItsJob(
             Arithmetic newest, String kind, String kernels, Arithmetic expected, @TempDir Path folder)
             throws IOException {
         Files.writeString(Files.createDirectory(folder.resolve("model")).resolve("config.json"), "{}");
@@ -100,6 +101,7 @@ class ArithmeticTest {
         Arithmetic version = newest.forNewRun(run);
 
         assertThat(version).isEqualTo(expected);
+        assertThat(version.batchesSpans()).isEqualTo(expected == Arithmetic.V7);
         assertThat(version.updatesExactly()).isEqualTo(kernels.equals("auto"));
         assertThat(version.choosesKernels()).isEqualTo(kernels.equals("auto"));
         assertThat(Arithmetic.of(new Fingerprint(Map.of()).with(version))).isEqualTo(version);
