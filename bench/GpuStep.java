@@ -1,14 +1,17 @@
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.jna.NativeLibrary;
+import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel.MapMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,10 +20,12 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.example.PairSample;
 import org.steelworks.core.example.PromptSample;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.RankPlan;
 import org.steelworks.core.id.RunId;
@@ -35,6 +40,7 @@ import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.run.RunAssignment;
 import org.steelworks.core.spec.Block;
+import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
@@ -58,16 +64,16 @@ import org.steelworks.ops.remote.hub.HubSettings;
 /**
  * Counts a training step on the counting stand-in, and writes the counts to {@code counts.json}, for gpu_step.py.
  * Arguments: a folder with {@code small.json} and perhaps {@code llama.json}, the recipe, and settings as
- * {@code key=value}.
+ * {@code key=value}. The script's other options are system properties.
  */
 final class GpuStep {
     private static final int MACHINE_GPUS = 8;
 
     /** The calls whose fastest gives the host's time. */
-    private static final int TIMED_CALLS = 4;
+    private static final int TIMED_CALLS = 12;
 
     /** No further call is timed after this long. */
-    private static final long TIMING_NS = 20_000_000_000L;
+    private static final long TIMING_NS = 2_000_000_000L;
 
     /** The stand-in reads no weights, so they stay zero. */
     private static final StateSource ZEROS = new StateSource() {
@@ -78,7 +84,24 @@ final class GpuStep {
         public StateSource frozenBaseSource() {
             return this;
         }
+
+        @Override
+        public StateSource teacherSource() {
+            return this;
+        }
     };
+
+    /** Whether only generation is counted. */
+    private static final boolean DECODING = Boolean.getBoolean("decoding");
+
+    /** The length of each example of a packed row. */
+    private static final int EXAMPLE_TOKENS = Integer.getInteger("exampleTokens");
+
+    /** The tokens with which all examples of SFT begin. They are not trained. */
+    private static final int PREFIX_TOKENS = Integer.getInteger("prefixTokens");
+
+    private static final Arithmetic ARITHMETIC =
+            Arithmetic.valueOf(System.getProperty("arithmetic", Arithmetic.NEWEST.name()));
 
     private final Path folder;
     private final Path recipe;
@@ -102,10 +125,7 @@ final class GpuStep {
 
     private void count() throws Exception {
         RunSpec.Training spec = read();
-        if (spec.traits().hasTeacher() || !OverlapRule.overlapsUpdates(spec.train())) {
-            throw new UnsupportedOperationException(
-                    "Only runs with AdamW, without a teacher and on train.device cuda are counted.");
-        }
+        requireCountable(spec);
         Libtorch.choose(Placement.CUDA);
         Map<String, Object> counts = new HashMap<>();
         try (DeviceThread thread = DeviceThread.start(DeviceSettings.DEFAULT)) {
@@ -115,13 +135,38 @@ final class GpuStep {
                 counts.put("llama", thread.call("count", () -> countWorker(llama)));
             }
         }
-        // The host's passes are the same for every objective and set of kernels. The stock ones need no compilation.
+        counts.put("host", DECODING ? Map.of() : countHostPasses(spec));
+        new ObjectMapper().writeValue(folder.resolve("counts.json").toFile(), counts);
+    }
+
+    private static void requireCountable(RunSpec.Training spec) {
+        TrainSpec train = spec.train();
+        if (!OverlapRule.overlapsUpdates(train)) {
+            throw new UnsupportedOperationException("Only runs with AdamW and on train.device cuda are counted.");
+        }
+        if (train.precision() != TrainSpec.Precision.BF16_MIXED) {
+            throw new UnsupportedOperationException(
+                    "The rates are those of bf16 products. Set train.precision to bf16-mixed.");
+        }
+        if (train.distill().filter(DistillSpec::samplesAnswers).isPresent()) {
+            throw new UnsupportedOperationException("The answers of distill.on_policy are not counted. Set it to 0,"
+                    + " and count the student's generation with a GRPO recipe and --decoding.");
+        }
+        if (DECODING && !spec.kind().hasRewards()) {
+            throw new UnsupportedOperationException(
+                    "--decoding needs a GRPO recipe, such as bench/gpu_recipes/decode.yaml.");
+        }
+    }
+
+    /** The host's passes are the same for every objective and set of kernels. The stock ones need no compilation. */
+    private Object countHostPasses(RunSpec.Training spec) throws Exception {
         RunSetup small = new RunSetup(
                 new RunId("count"),
                 ModelConfigReader.read(folder.resolve("small.json")),
                 spec.train()
                         .withMicroBatching(
                                 spec.train().precision(), spec.train().microBatch(), 0)
+                        .mapDistill(distill -> null)
                         .withKernels(Kernels.STOCK)
                         .withSteps(Integer.MAX_VALUE),
                 16,
@@ -129,10 +174,7 @@ final class GpuStep {
                 "",
                 Integer.MAX_VALUE,
                 0);
-        counts.put(
-                "host",
-                HostPasses.bytesPerElement(small, workers(spec), spec.cluster().replicas()));
-        new ObjectMapper().writeValue(folder.resolve("counts.json").toFile(), counts);
+        return HostPasses.bytesPerElement(small, workers(spec), spec.cluster().replicas());
     }
 
     /** The run takes as many of a machine's GPUs as it can. */
@@ -172,7 +214,8 @@ final class GpuStep {
                 ? spec
                 : spec.withTraining(spec.train(), spec.objective().withSampleLength(length));
         return RunAssignment.of(new RunId("count"), encoded, "", Integer.MAX_VALUE, step -> false, 0, 1, 0)
-                .setup();
+                .setup()
+                .withArithmetic(ARITHMETIC);
     }
 
     /** Counts the step of the worker with the most leaves, and one leaf that is neither rounded nor added. */
@@ -182,7 +225,10 @@ final class GpuStep {
         List<String> options = new ArrayList<>(List.of(more));
         Map<String, Object> counts = new HashMap<>();
         if (spec.kind().hasRewards()) {
-            counts.put("rollouts", RolloutCount.of(newRun(spec), ZEROS, work -> count(work, work, System::nanoTime)));
+            counts.put("rollouts", RolloutCount.of(newRun(spec), ZEROS, !DECODING, work -> count(work, work, () -> 0)));
+            if (DECODING) {
+                return counts;
+            }
             // The copies and sums of a step do not depend on the size of its micro-batches.
             options.addAll(List.of(
                     "grpo.new_tokens=1",
@@ -193,9 +239,9 @@ final class GpuStep {
         LeafRange range = RankPlan.of(train.leaves(), workers(spec)).ranges().stream()
                 .reduce((most, other) -> other.size() > most.size() ? other : most)
                 .orElseThrow();
-        counts.put("step", compute(newRun(read(options.toArray(String[]::new))), range));
+        counts.put("step", compute(read(options.toArray(String[]::new)), range, false));
         options.add("train.reduce_dtype=fp32");
-        counts.put("leaf", compute(newRun(read(options.toArray(String[]::new))), new LeafRange(0, 1)));
+        counts.put("leaf", compute(read(options.toArray(String[]::new)), new LeafRange(0, 1), true));
         ModelSpec model = spec.model().spec();
         int sequences = spec.traits().sequencesPerSample();
         counts.put("steps", train.steps());
@@ -206,12 +252,11 @@ final class GpuStep {
         counts.put("length", spec.data().sequenceLength());
         counts.put(
                 "tokens", (long) train.globalBatch() * sequences * spec.data().sequenceLength());
-        counts.put("heads", model.attention().heads());
+        counts.put("example_tokens", exampleTokens(spec));
+        counts.put("attention", attention(model, model.hasLora() ? model.lora().frozenLayers(model) : 0));
         counts.put(
-                "attention_layers",
-                IntStream.range(model.hasLora() ? model.lora().frozenLayers(model) : 0, model.layers())
-                        .filter(layer -> Block.mixer(model, layer).core() == Block.Core.ATTENTION)
-                        .count());
+                "teacher_attention",
+                train.distill().map(distill -> attention(distill.teacher(), 0)).orElse(List.of()));
         counts.put(
                 "elements",
                 ParameterTable.of(spec.model().spec()).vectors().stream()
@@ -219,13 +264,30 @@ final class GpuStep {
         return counts;
     }
 
+    /** Describes the layers with attention, from a first layer on. A window of 0 is none. */
+    private static List<Map<String, Integer>> attention(ModelSpec model, int firstLayer) {
+        return IntStream.range(firstLayer, model.layers())
+                .filter(layer -> Block.mixer(model, layer).core() == Block.Core.ATTENTION)
+                .mapToObj(layer -> Map.of(
+                        "heads", model.attention().heads(),
+                        "head_size", model.attention().headSize(),
+                        "window", model.windowOf(layer)))
+                .toList();
+    }
+
+    private static int exampleTokens(RunSpec.Training spec) {
+        int length = spec.data().sequenceLength();
+        return spec.kind().imitatesAnswers() && spec.examples().packed() ? Math.min(length, EXAMPLE_TOKENS) : length;
+    }
+
     /** Opens a run as a worker does, and counts some leaves. */
-    private Map<String, Object> compute(RunSetup setup, LeafRange range) {
+    private Map<String, Object> compute(RunSpec.Training spec, LeafRange range, boolean timed) {
+        RunSetup setup = newRun(spec);
         // Frees the weights of the previous count.
         System.gc();
         Random random = new Random(1);
         int[] tokens = IntStream.range(0, setup.train().leafSequences())
-                .flatMap(row -> IntStream.of(sample(setup, random)))
+                .flatMap(row -> IntStream.of(sample(setup, exampleTokens(spec), random)))
                 .toArray();
         try (KernelLibrary host = KernelLibrary.open();
                 RunDevice device =
@@ -238,7 +300,7 @@ final class GpuStep {
                 device.invalidateWeights();
                 device.compute(1, range, leaf -> tokens, () -> false, deadline);
             };
-            Map<String, Object> counts = count(uncounted, counted, () -> System.nanoTime() - copies.totalNs);
+            Map<String, Object> counts = count(uncounted, counted, timed ? () -> copies.totalNs : null);
             counts.put("kernels", device.fingerprint().kernelSet().key());
             counts.put("micro_batches_beside_update", Math.max(0, deadline.started / passesPerMicroBatch(setup) - 1));
             return counts;
@@ -250,26 +312,41 @@ final class GpuStep {
         return setup.traits().hasRollouts() ? 2 : 1;
     }
 
-    /** Returns a sample of the full length, all of whose tokens are trained. */
-    private static int[] sample(RunSetup setup, Random random) {
+    /** Returns a sample of the full length, all of whose tokens after a prefix are trained. */
+    private static int[] sample(RunSetup setup, int exampleTokens, Random random) {
         Supplier<IntStream> ids =
                 () -> random.ints(setup.sequenceLength() + 1, 0, setup.model().vocabSize());
         Supplier<int[]> row = () -> ids.get().map(MarkedToken::target).toArray();
         return switch (setup.traits().kind()) {
-            case SFT -> row.get();
+            case SFT -> packed(row.get(), exampleTokens);
             case DPO -> PairSample.of(row.get(), row.get());
             case GRPO -> PromptSample.of(new int[1], "", setup.sampleLength());
             default -> ids.get().toArray();
         };
     }
 
-    /** Times some work on the host, and then counts it. */
-    private static Map<String, Object> count(Runnable timed, Runnable counted, LongSupplier clockNs) {
+    /** Divides a row into examples. The row's last token is only a target. */
+    private static int[] packed(int[] row, int exampleTokens) {
+        for (int start = 0; start < row.length - 1; start += exampleTokens) {
+            Arrays.fill(row, start, Math.min(row.length, start + PREFIX_TOKENS), MarkedToken.context(0));
+            row[start] = MarkedToken.withExampleStart(row[start]);
+        }
+        return row;
+    }
+
+    /**
+     * Times some work on the host, and then counts it.
+     *
+     * @param copiesNs the time so far that is no part of the launches, or null if the time is not needed
+     */
+    private static Map<String, Object> count(Runnable timed, Runnable counted, LongSupplier copiesNs) {
         // The first call loads the weights and prepares kernels, which can take longer than all of TIMING_NS.
         timed.run();
-        double seconds = Double.POSITIVE_INFINITY;
+        List<Path> autogradThreads = autogradThreads();
+        LongSupplier clockNs = () -> launchNs(autogradThreads) - copiesNs.getAsLong();
+        double seconds = copiesNs == null ? 0 : Double.POSITIVE_INFINITY;
         long endNs = System.nanoTime() + TIMING_NS;
-        for (int call = 0; call < TIMED_CALLS && System.nanoTime() < endNs; call++) {
+        for (int call = 0; copiesNs != null && call < TIMED_CALLS && System.nanoTime() < endNs; call++) {
             long startNs = clockNs.getAsLong();
             timed.run();
             seconds = Math.min(seconds, (clockNs.getAsLong() - startNs) / 1e9);
@@ -284,6 +361,38 @@ final class GpuStep {
         return new HashMap<>(Map.of("report", report, "host_seconds", seconds));
     }
 
+    /**
+     * The CPU time of the calling thread and of autograd's threads, which launch the kernels. Unlike the wall time, it
+     * does not include waiting for a busy CPU.
+     */
+    private static long launchNs(List<Path> autogradThreads) {
+        long ns = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+        for (Path thread : autogradThreads) {
+            ns += Long.parseLong(readOfThread(thread, "schedstat").split(" ")[0]);
+        }
+        return ns;
+    }
+
+    /** The first backward pass starts these threads. */
+    private static List<Path> autogradThreads() {
+        return Stream.of(new File("/proc/self/task").listFiles())
+                .map(File::toPath)
+                .filter(thread -> readOfThread(thread, "comm").startsWith("pt_autograd"))
+                .toList();
+    }
+
+    /** Returns an empty text if the thread has ended. */
+    private static String readOfThread(Path thread, String file) {
+        try {
+            return Files.readString(thread.resolve(file));
+        } catch (IOException e) {
+            if (Files.exists(thread)) {
+                throw new UncheckedIOException(e);
+            }
+            return "";
+        }
+    }
+
     /** Times the copies of gradients to the host, which the stand-in makes itself. They are no launches. */
     private static final class CopyClock implements RootListener {
         private long startNs;
@@ -291,12 +400,12 @@ final class GpuStep {
 
         @Override
         public void onLeafGradient(DeviceVectors gradient, int section) {
-            startNs = System.nanoTime();
+            startNs = launchNs(List.of());
         }
 
         @Override
         public void onRoot(LeafTree.Node root, int section) {
-            totalNs += System.nanoTime() - startNs;
+            totalNs += launchNs(List.of()) - startNs;
         }
     }
 

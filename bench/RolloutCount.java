@@ -1,6 +1,8 @@
 package org.steelworks.gpu.train;
 
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -65,9 +67,13 @@ public final class RolloutCount {
         return new AuditRewards(Set.of(), setup);
     }
 
-    /** @param counter runs some work several times, and returns its counts */
+    /**
+     * @param trains whether the training is counted too
+     * @param counter runs some work several times, and returns its counts
+     */
     public static Map<String, Object> of(
-            RunSetup setup, StateSource source, Function<Runnable, Map<String, Object>> counter) throws IOException {
+            RunSetup setup, StateSource source, boolean trains, Function<Runnable, Map<String, Object>> counter)
+            throws IOException {
         RolloutCount count = new RolloutCount(setup, counter);
         ParameterTable table = ParameterTable.of(setup.model());
         try (KernelLibrary host = KernelLibrary.open();
@@ -89,7 +95,9 @@ public final class RolloutCount {
                 weights.attachToBase(start.weights());
             }
             count.countGeneration(decoder, weights);
-            count.countTraining(decoder, weights, gradient, start);
+            if (trains) {
+                count.countTraining(decoder, weights, gradient, start);
+            }
         }
         count.timeSampling();
         return count.counts;
@@ -164,12 +172,13 @@ public final class RolloutCount {
             logits.putFloat((float) (LOGIT_DEVIATION * random.nextGaussian()));
         }
         float[] row = new float[vocabulary];
+        ThreadMXBean clock = ManagementFactory.getThreadMXBean();
         long startNs = 0;
         for (int i = -WARM_UP_ROWS; i < SAMPLED_ROWS; i++) {
-            startNs = i == 0 ? System.nanoTime() : startNs;
+            startNs = i == 0 ? clock.getCurrentThreadCpuTime() : startNs;
             logits.clear().asFloatBuffer().get(row);
             SamplingRule.next(row, new int[1], new Sampling(grpo.temperature(), 0, grpo.topP(), 1, i), 0);
         }
-        counts.put("sampling_seconds", (System.nanoTime() - startNs) / 1e9 / SAMPLED_ROWS);
+        counts.put("sampling_seconds", (clock.getCurrentThreadCpuTime() - startNs) / 1e9 / SAMPLED_ROWS);
     }
 }

@@ -1,13 +1,15 @@
 #!/usr/bin/env python3
 """Counts one training step on the stand-in for a GPU, and computes its time from assumed rates.
 
-    python bench/gpu_step.py [--recipe FILE] [--card h800|4090] [--json] [--set KEY=VALUE]...
+    python bench/gpu_step.py [--recipe FILE [--model FOLDER...]] [--card h800|4090] [--decoding] [--json]
+                             [--example-tokens N] [--prefix-tokens N] [--arithmetic N] [--host-speedup FACTOR]
+                             [--set KEY=VALUE]...
 
-The default recipe is Steel-LLM's pretraining. A recipe may also be of SFT, DPO or GRPO, with or without LoRA. Only the
-config.json of its model is read. Every row and every answer has its maximum length.
+The default recipe is Steel-LLM's pretraining. A recipe may also be of SFT, DPO or GRPO, and may have LoRA or a teacher.
+Only the config.json of its models is read. Every row and every answer has its maximum length.
 
 One worker opens the full-size run and computes its leaves. The stand-in counts their FLOPs, launches, device memory
-traffic and PCIe copies. The host's time for the launches and for sampling is measured, so use a quiet machine. All
+traffic and PCIe copies. The CPU time for the launches and for sampling is measured, and scaled to a GPU's host. All
 workers of the machine then train a small model, and report their host memory traffic. Those bytes per element are
 multiplied by the full model's elements, for each kind of vector. Full training takes 2.2 bytes of memory per parameter.
 
@@ -21,7 +23,6 @@ import re
 import subprocess
 import sys
 import tempfile
-from collections import Counter
 from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
@@ -51,9 +52,11 @@ H800 = {
     # The share of a micro-batch that is its forward pass. The step's first one hides a part of the update.
     "forward_share": 1 / 3,
     "pcie_bytes_per_second": 200e9,
-    # A GPU's host against a 2 GHz core, on which a decoding step of transformers takes 54 ms. Qwen reports 17 ms.
-    "host_speedup": 3.2,
 }
+# A GPU's host is assumed to launch a decoding step of this model in transformers in the time that Qwen reports.
+# The same step is timed on the measuring CPU. On a 2 GHz Xeon it takes 54 ms, which gives a "host_speedup" of 3.2.
+HOST_MODEL = BENCH / "gpu_recipes/qwen3-0.6b/config.json"
+HOST_STEP_SECONDS = 0.017
 CARDS = {
     "h800": H800,
     # Attention is slower in the same proportion as the products.
@@ -119,14 +122,10 @@ class Report:
         names = sorted((name for name in traffic if not PRODUCTS.search(name)), key=lambda name: -traffic[name])
         return {name.removeprefix("traffic of "): traffic[name] for name in names}
 
-    def attention_launches(self, kernel: str) -> Counter[int]:
-        """The launches of a flash attention kernel, by the size to which it pads heads. Its name has that size."""
-        pattern = re.compile(rf"launches of .*{kernel}.*?kernel_traitsILi(\d+)E")
-        launches: Counter[int] = Counter()
-        for name, count in self.values.items():
-            if count and (match := pattern.match(name)):
-                launches[int(match[1])] += int(count)
-        return launches
+    def padded_head_size(self, size: int) -> int:
+        """The size to which flash attention pads heads. The names of its kernels have that size."""
+        matches = (re.match(r"launches of .*flash_.*?kernel_traitsILi(\d+)E", name) for name in self.values)
+        return min((int(match[1]) for match in matches if match and int(match[1]) >= size), default=size)
 
 
 @dataclass
@@ -152,21 +151,35 @@ class MicroBatch:
         return parts | {"launches": max(0.0, self.host_seconds / rate["host_speedup"] - sum(parts.values()))}
 
 
+def attention_product_tflop(layers: list[Json], shape: Json, report: Report) -> float:
+    """One product of attention in each of the layers. A query meets only the keys of its example and its window."""
+    examples, rest = divmod(shape["length"], shape["example_tokens"])
+
+    def row_flop(layer: Json) -> float:
+        # The causal mask halves each product.
+        window = layer["window"] or shape["length"]
+        area = sum(n**2 - max(0, n - window) ** 2 for n in [shape["example_tokens"]] * examples + [rest])
+        return float(area * layer["heads"] * report.padded_head_size(layer["head_size"]))
+
+    return float(shape["rows"]) * sum(map(row_flop, layers)) / 1e12
+
+
 def micro_batch(counted: Json, shape: Json, count: float) -> MicroBatch:
     """Averages the counts of `count` micro-batches."""
     report = Report(counted["report"])
-    forward, backward = report.attention_launches("flash_fwd"), report.attention_launches("flash_bwd_dq_dk_dv")
+    forward = report.total("^launches of .*(flash_fwd_(splitkv_)?kernel|fmha_cutlassF)")
+    backward = report.total("^launches of .*(flash_bwd_dq_dk_dv|fmha_cutlassB)")
     if not (forward and backward):
-        sys.exit("The rates are those of bf16 products and flash attention, which these settings do not use.")
-    # The causal mask halves each product. Attention has two of them forward, and five backward.
-    products = shape["attention_layers"] * shape["rows"] * shape["heads"]
-    product_tflop = products * max(backward) * shape["length"] ** 2 / 1e12
-    forward_passes = sum(forward.values()) / sum(backward.values())
+        sys.exit("The rates are those of libtorch's attention kernels, which these settings do not use.")
+    # Attention has two products forward, and five backward. A teacher has one forward pass.
+    product_tflop = attention_product_tflop(shape["attention"], shape, report)
+    teacher_tflop = attention_product_tflop(shape["teacher_attention"], shape, report)
+    forward_passes = max(1, forward / backward - len(shape["teacher_attention"]) / len(shape["attention"]))
     operators = {name: value / count / GB for name, value in report.elementwise_bytes().items()}
     return MicroBatch(
         elementwise_gb=sum(operators.values()),
         matmul_tflop=report.total(" flops$") / count / 1e12,
-        attention_forward_tflop=2 * forward_passes * product_tflop,
+        attention_forward_tflop=2 * (forward_passes * product_tflop + teacher_tflop),
         attention_backward_tflop=5 * product_tflop,
         launches=round(report.total("^launches of ") / count),
         peak_gpu_gib=report.values["peak device bytes"] / 2**30,
@@ -201,6 +214,7 @@ def generation(counts: Json, rate: Rates) -> Json:
         "decoding_step_seconds": decoding,
         "seconds": seconds,
         "tokens_per_second": rows * tokens / seconds,
+        "tokens_per_second_without_sampling": rows / (decoding - sampling),
     }
 
 
@@ -261,17 +275,25 @@ def step(counts: Json, host: dict[str, dict[str, float]], rate: Rates) -> Json:
     )
 
 
-def count_steelworks(folder: Path, classes: str, recipe: Path, settings: list[str]) -> Json:
+def compile_counters(folder: Path, classes: str) -> None:
     sources = [str(BENCH / name) for name in ("GpuStep.java", "HostPasses.java", "RolloutCount.java")]
     run(["javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", classes, "-d", str(folder), *sources])
+
+
+def count_steelworks(folder: Path, options: argparse.Namespace, settings: list[str]) -> Json:
     packages = ("jdk.internal.misc", "jdk.internal.module", "java.nio", "sun.nio.ch")
     opens = [f"--add-opens=java.base/{name}=ALL-UNNAMED" for name in packages]
     java = ["java", "-XX:+UseSerialGC", "-Xmx1g", "-XX:MaxDirectMemorySize=1t", *opens]
-    run([*java, "-cp", f"{folder}:{classes}", "GpuStep", str(folder), str(recipe), *settings])
+    java += [f"-Ddecoding={options.decoding}", f"-DexampleTokens={options.example_tokens}"]
+    java.append(f"-DprefixTokens={options.prefix_tokens}")
+    if options.arithmetic:
+        java.append(f"-Darithmetic=V{options.arithmetic}")
+    arguments = [str(folder), str(options.recipe or RECIPE), *options.set, *settings]
+    run([*java, "-cp", f"{folder}:{options.class_path}", "GpuStep", *arguments])
     return json.loads((folder / "counts.json").read_text())
 
 
-def count_transformers(config: Path, shape: dict[str, Any]) -> MicroBatch:
+def run_transformers(script: str, *arguments: object) -> str:
     """transformers gets a folder of its own, because the virtual environment may be shared or read-only."""
     python = str(Path(os.environ.get("STEEL_CUDA_VENV") or HOME / ".steel/cuda/venv", "bin/python"))
     packages = HOME / f".steel/cuda/transformers-{TRANSFORMERS}"
@@ -281,8 +303,17 @@ def count_transformers(config: Path, shape: dict[str, Any]) -> MicroBatch:
             pip = [python, "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--no-compile"]
             run([*pip, "--target", f"{partial}/packages", f"transformers=={TRANSFORMERS}"])
             Path(partial, "packages").rename(packages)
-    script = [str(BENCH / "gpu_step_baseline.py"), str(config), str(shape["rows"]), str(shape["length"])]
-    return micro_batch({"report": run([python, *script], PYTHONPATH=str(packages)), "host_seconds": 0}, shape, 1)
+    return run([python, str(BENCH / script), *map(str, arguments)], PYTHONPATH=str(packages))
+
+
+def count_transformers(config: Path, shape: Json) -> MicroBatch:
+    report = run_transformers("gpu_step_baseline.py", config, shape["rows"], shape["length"])
+    return micro_batch({"report": report, "host_seconds": 0}, shape, 1)
+
+
+def measure_host_speedup() -> float:
+    """How many times faster a GPU's host is than this CPU."""
+    return float(run_transformers("gpu_host_baseline.py", HOST_MODEL)) / HOST_STEP_SECONDS
 
 
 def run(command: list[str], **variables: str) -> str:
@@ -302,8 +333,24 @@ def print_table(title: str, columns: dict[str, Json], rows: list[tuple[str, str,
     print()
 
 
-def print_tables(name: str, result: Json) -> None:
-    steps, eager = {name: result}, {}
+def print_generation(results: dict[str, Json]) -> None:
+    rows = [
+        ("Rows", "rows", "{}"),
+        ("Kernel launches, counted", "launches", "{:,}"),
+        ("The launches on this host, measured", "host_seconds", "{:.3f} s"),
+        ("Sampling on one thread of this host, measured", "sampling_seconds", "{:.3f} s"),
+        ("Threads that sample", "sampling_threads", "{}"),
+        ("Peak GPU memory, GiB, counted", "peak_gpu_gib", "{:.1f}"),
+        ("Time, computed", "decoding_step_seconds", "{:.3f} s"),
+        ("Tokens per second, without sampling", "tokens_per_second_without_sampling", "{:,.0f}"),
+        ("**Generated tokens per second, with the prompts' prefill**", "tokens_per_second", "{:,.0f}"),
+    ]
+    print_table("A decoding step", {name: result["generation"] for name, result in results.items()}, rows)
+
+
+def print_tables(results: dict[str, Json]) -> None:
+    steps, eager = dict(results), {}
+    result = next(iter(results.values()))
     if "llama_1b" in result:
         steps["Llama 1B"] = result["llama_1b"]["steelworks"]
         eager[f"Llama 1B, transformers {TRANSFORMERS}"] = result["llama_1b"]["transformers"] | {"kernels": "eager"}
@@ -319,17 +366,7 @@ def print_tables(name: str, result: Json) -> None:
     measured = [] if eager else [("The launches on this host, measured", "host_seconds", "{:.2f} s")]
     print_table("One micro-batch, counted", steps | eager, counted + measured)
     if "generation" in result:
-        rows = [
-            ("Rows", "rows", "{}"),
-            ("Kernel launches, counted", "launches", "{:,}"),
-            ("The launches on this host, measured", "host_seconds", "{:.3f} s"),
-            ("Sampling on one thread of this host, measured", "sampling_seconds", "{:.3f} s"),
-            ("Threads that sample", "sampling_threads", "{}"),
-            ("Peak GPU memory, GiB, counted", "peak_gpu_gib", "{:.1f}"),
-            ("Time, computed", "decoding_step_seconds", "{:.3f} s"),
-            ("**Generated tokens per second, with the prompts' prefill**", "tokens_per_second", "{:,.0f}"),
-        ]
-        print_table("A decoding step", {name: result["generation"]}, rows)
+        print_generation(results)
     cells = {
         title: column
         | {
@@ -352,14 +389,45 @@ def compute(counts: Json, host: dict[str, dict[str, float]], rate: Rates) -> Jso
     return step(counts, host, rate) | {"days_on_slow_host": step(counts, host, slow)["days"]}
 
 
-def main() -> None:
+def count(folder: Path, options: argparse.Namespace, settings: list[str], rate: Rates) -> Json:
+    """Counts the recipe with further settings, and computes its times."""
+    counts = count_steelworks(folder, options, settings)
+    if options.decoding:
+        return {"generation": generation(counts["recipe"]["rollouts"], rate), "assumptions": rate}
+    result = compute(counts["recipe"], counts["host"], rate)
+    if options.recipe is None:
+        result["llama_1b"] = {
+            "steelworks": compute(counts["llama"], counts["host"], rate),
+            "transformers": asdict(count_transformers(folder / "llama.json", counts["llama"])),
+        }
+    return result | {"host_bytes_per_element": counts["host"], "assumptions": rate}
+
+
+def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--recipe", type=Path, help="count this recipe instead of Steel-LLM's and Llama 1B")
+    parser.add_argument("--model", nargs="+", default=[], help="folders beside the recipe, each counted as its model")
+    parser.add_argument("--decoding", action="store_true", help="count only the generation of a GRPO recipe")
+    parser.add_argument("--example-tokens", type=int, default=64, help="the length of packed examples (64)")
+    parser.add_argument("--prefix-tokens", type=int, default=0, help="the tokens that all examples begin with (0)")
+    parser.add_argument("--arithmetic", type=int, choices=(5, 6), help="count a stored run with this version")
+    parser.add_argument("--host-speedup", type=float, help="the factor that an earlier call printed on this machine")
     parser.add_argument("--card", choices=CARDS, default="h800", help="the memory and the assumed rates")
     parser.add_argument("--json", action="store_true", help="print JSON instead of tables")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="change a key of the recipe")
     parser.add_argument("--class-path", help="count these classes instead of building the checkout")
     options = parser.parse_args()
+    if options.model and options.recipe is None:
+        parser.error("--model needs --recipe")
+    if not 0 <= options.prefix_tokens < options.example_tokens - 1:
+        parser.error("--example-tokens must exceed --prefix-tokens by at least 2, and neither may be negative")
+    if options.host_speedup is not None and not options.host_speedup > 0:
+        parser.error("--host-speedup must be positive")
+    return options
+
+
+def main() -> None:
+    options = parse_options()
     if options.class_path is None:
         if subprocess.call([str(HOME / "steel"), "--version"], stdout=subprocess.DEVNULL) != 0:
             sys.exit("The checkout could not be built.")
@@ -370,23 +438,19 @@ def main() -> None:
     with tempfile.TemporaryDirectory(prefix="steel-gpu-step-") as name:
         folder = Path(name)
         os.environ["STAND_IN_CARD"] = options.card
-        rate = CARDS[options.card]
+        rate = CARDS[options.card] | {"host_speedup": options.host_speedup or measure_host_speedup()}
         if options.recipe is None:
             (folder / "llama.json").write_text(json.dumps(LLAMA))
         (folder / "small.json").write_text(json.dumps(SMALL))
-        counts = count_steelworks(folder, options.class_path, options.recipe or RECIPE, options.set)
-        result = compute(counts["recipe"], counts["host"], rate)
-        if options.recipe is None:
-            result["llama_1b"] = {
-                "steelworks": compute(counts["llama"], counts["host"], rate),
-                "transformers": asdict(count_transformers(folder / "llama.json", counts["llama"])),
-            }
-    result["host_bytes_per_element"] = counts["host"]
-    result["assumptions"] = rate
+        compile_counters(folder, options.class_path)
+        columns = {model: [f"model.init={options.recipe.resolve().parent / model}"] for model in options.model}
+        columns = columns or {options.recipe.name if options.recipe else "Steel-LLM": []}
+        results = {title: count(folder, options, settings, rate) for title, settings in columns.items()}
     if options.json:
-        print(json.dumps(result, indent=2))
+        print(json.dumps(results if options.model else next(iter(results.values())), indent=2))
     else:
-        print_tables(options.recipe.name if options.recipe else "Steel-LLM", result)
+        (print_generation if options.decoding else print_tables)(results)
+        print(f"The measured times are divided by {rate['host_speedup']:.2f} for a GPU's host (--host-speedup).")
 
 
 if __name__ == "__main__":
