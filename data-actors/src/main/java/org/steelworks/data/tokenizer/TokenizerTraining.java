@@ -8,7 +8,7 @@ import java.util.List;
 import org.steelworks.data.document.Reject;
 import org.steelworks.data.pack.DocumentTexts;
 import org.steelworks.data.read.input.CorpusOptions;
-import org.steelworks.text.bpe.ByteLevelBpe;
+import org.steelworks.text.bpe.BpeEncoder;
 import org.steelworks.text.merges.BpeMergeLearner;
 import org.steelworks.text.merges.LearnedMerges;
 import org.steelworks.text.merges.WordCounts;
@@ -37,11 +37,11 @@ public final class TokenizerTraining {
         public Spec {
             in = List.copyOf(in);
             int minSize = BYTE_TOKENS + TokenizerWriter.specialTokenCount();
-            if (size < minSize || size > ByteLevelBpe.MAX_IDS) {
+            if (size < minSize || size > BpeEncoder.MAX_IDS) {
                 throw new IllegalArgumentException("--vocab-size " + size + ": a tokenizer of this kind has at least "
                         + minSize + " tokens (256 bytes and " + TokenizerWriter.specialTokenCount()
                         + " special tokens) and at most "
-                        + ByteLevelBpe.MAX_IDS);
+                        + BpeEncoder.MAX_IDS);
             }
             if (threads < 1) {
                 throw new IllegalArgumentException("--threads " + threads + ": at least one thread is needed");

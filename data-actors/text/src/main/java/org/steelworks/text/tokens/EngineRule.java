@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.steelworks.text.bpe.AddedToken;
-import org.steelworks.text.bpe.ByteLevelBpe;
-import org.steelworks.text.bpe.ByteLevelBpe.PrefixSpace;
+import org.steelworks.text.bpe.BpeEncoder;
+import org.steelworks.text.bpe.BpeEncoder.PrefixSpace;
 import org.steelworks.text.bpe.MergeList;
 import org.steelworks.text.bpe.Vocabulary;
 import org.steelworks.text.bpe.WordSplit;
@@ -28,7 +28,7 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
     }
 
     /** The built-in encoder, with the settings that it needs besides the vocabulary and merges. */
-    record ByteLevel(ByteLevelBpe.Options steps, List<AddedToken> added, String reason) implements Decision {}
+    record BuiltIn(BpeEncoder.Options steps, List<AddedToken> added, String reason) implements Decision {}
 
     /** Hugging Face's library. */
     record Library(String reason) implements Decision {}
@@ -43,13 +43,13 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
     /** @param definition the content of {@code tokenizer.json}. The model's vocabulary and merges may be empty */
     static Decision decide(JsonNode definition, Vocabulary vocabulary, MergeList merges) {
         try {
-            return new EngineRule(definition, vocabulary, merges).byteLevel();
+            return new EngineRule(definition, vocabulary, merges).builtIn();
         } catch (Unsupported e) {
             return new Library("ids come from Hugging Face's library: " + e.getMessage());
         }
     }
 
-    private ByteLevel byteLevel() {
+    private BuiltIn builtIn() {
         check(definition.path("version").asText("1.0").equals("1.0"), "its version is not 1.0");
         checkModel(definition.path("model"));
         checkTokens();
@@ -67,8 +67,8 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
                 ? PrefixSpace.NOWHERE
                 : sequence ? PrefixSpace.BEFORE_WORD : PrefixSpace.BEFORE_TEXT;
         boolean ignoreMerges = definition.path("model").path("ignore_merges").asBoolean(false);
-        return new ByteLevel(
-                new ByteLevelBpe.Options(usesNfc, words, prefix, ignoreMerges),
+        return new BuiltIn(
+                new BpeEncoder.Options(usesNfc, words, prefix, ignoreMerges),
                 added(),
                 "ids come from our encoder for byte-level BPE, with the split of " + words);
     }
@@ -87,7 +87,7 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
             check(model.path(affix).asText("").isEmpty() || model.path(affix).isNull(), "its model has a " + affix);
         }
         check(model.path("merges").isArray() && merges.isAllPairs(), "its merges are not all pairs");
-        check(merges.size() <= ByteLevelBpe.MAX_MERGES, "it has more than " + ByteLevelBpe.MAX_MERGES + " merges");
+        check(merges.size() <= BpeEncoder.MAX_MERGES, "it has more than " + BpeEncoder.MAX_MERGES + " merges");
     }
 
     private void checkTokens() {
@@ -95,11 +95,11 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
         BitSet ids = new BitSet();
         for (int index = 0; index < vocabulary.size(); index++) {
             int id = vocabulary.idOf(index);
-            check(id >= 0 && id < ByteLevelBpe.MAX_IDS, "a token has the id " + id);
+            check(id >= 0 && id < BpeEncoder.MAX_IDS, "a token has the id " + id);
             check(!ids.get(id), "two tokens have the id " + id);
             ids.set(id);
         }
-        check(ByteLevelBpe.coversAllBytes(vocabulary), "its vocabulary does not hold all bytes");
+        check(BpeEncoder.coversAllBytes(vocabulary), "its vocabulary does not hold all bytes");
     }
 
     private static boolean isByteLevel(JsonNode step) {

@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.IntStream;
-import org.steelworks.text.bpe.ByteLevelBpe;
+import org.steelworks.text.bpe.BpeEncoder;
 import org.steelworks.text.bpe.IdBuffer;
 import org.steelworks.text.chat.ChatRenderer;
 import org.steelworks.text.chat.ModelTemplate;
@@ -96,11 +96,11 @@ public final class Tokenizer implements AutoCloseable {
             EngineRule.Decision decision,
             boolean hasListedTokens)
             throws IOException {
-        if (decision instanceof EngineRule.ByteLevel byteLevel) {
+        if (decision instanceof EngineRule.BuiltIn builtIn) {
             try {
-                ByteLevelBpe encoder = new ByteLevelBpe(
-                        byteLevel.steps(), definition.vocabulary(), definition.merges(), byteLevel.added());
-                return new ByteLevelEngine(encoder, folder.toString());
+                BpeEncoder encoder =
+                        new BpeEncoder(builtIn.steps(), definition.vocabulary(), definition.merges(), builtIn.added());
+                return new BuiltInEngine(encoder, folder.toString());
             } catch (IllegalArgumentException e) {
                 throw new InvalidTokenizer(
                         "tokenizer " + folder + ": " + e.getMessage() + "; copy the files again from their source", e);

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.text.bpe.ByteLevelBpe.PrefixSpace;
+import org.steelworks.text.bpe.BpeEncoder.PrefixSpace;
 import org.steelworks.text.bpe.WordSplit;
 
 class EngineRuleTest {
@@ -19,7 +19,7 @@ class EngineRuleTest {
     @Test
     void shouldSelectBuiltInEncoderForByteLevelBpe() throws IOException {
         for (WordSplit split : WordSplit.values()) {
-            EngineRule.ByteLevel decision = expectBuiltIn(TestTokenizerDefinitions.tiny(split), d -> {});
+            EngineRule.BuiltIn decision = expectBuiltIn(TestTokenizerDefinitions.tiny(split), d -> {});
             assertThat(decision.steps().split()).isEqualTo(split);
             assertThat(decision.steps().normalizeNfc()).isTrue();
             assertThat(decision.steps().prefixSpace()).isEqualTo(PrefixSpace.NOWHERE);
@@ -34,12 +34,12 @@ class EngineRuleTest {
                         .steps()
                         .split())
                 .isEqualTo(WordSplit.QWEN2);
-        assertThat(decide(TinyTokenizer.write(folder.resolve("files")))).isInstanceOf(EngineRule.ByteLevel.class);
+        assertThat(decide(TinyTokenizer.write(folder.resolve("files")))).isInstanceOf(EngineRule.BuiltIn.class);
     }
 
     @Test
     void shouldSelectBuiltInEncoderForSupportedVariants() throws IOException {
-        EngineRule.ByteLevel plain = expectBuiltIn(TestTokenizerDefinitions.tiny(), d -> {
+        EngineRule.BuiltIn plain = expectBuiltIn(TestTokenizerDefinitions.tiny(), d -> {
             d.putNull("normalizer");
             TestTokenizerDefinitions.byteLevel(d.putObject("pre_tokenizer")).put("add_prefix_space", true);
             model(d).put("ignore_merges", true).put("dropout", 0.0).put("end_of_word_suffix", "");
@@ -57,7 +57,7 @@ class EngineRuleTest {
         assertThat(plain.steps().split()).isEqualTo(WordSplit.GPT2);
         assertThat(plain.steps().prefixSpace()).isEqualTo(PrefixSpace.BEFORE_TEXT);
         assertThat(plain.steps().ignoreMerges()).isTrue();
-        EngineRule.ByteLevel perWordPrefix = expectBuiltIn(
+        EngineRule.BuiltIn perWordPrefix = expectBuiltIn(
                 TestTokenizerDefinitions.tiny(),
                 d -> ((ObjectNode) d.at("/pre_tokenizer/pretokenizers/1")).put("add_prefix_space", true));
         assertThat(perWordPrefix.steps().prefixSpace()).isEqualTo(PrefixSpace.BEFORE_WORD);
@@ -124,11 +124,11 @@ class EngineRuleTest {
         return (ObjectNode) definition.at("/added_tokens/0");
     }
 
-    private EngineRule.ByteLevel expectBuiltIn(ObjectNode definition, Consumer<ObjectNode> edit) throws IOException {
+    private EngineRule.BuiltIn expectBuiltIn(ObjectNode definition, Consumer<ObjectNode> edit) throws IOException {
         edit.accept(definition);
         EngineRule.Decision decision = decide(TestTokenizerDefinitions.write(definition, folder.resolve("known")));
-        assertThat(decision).as(decision.reason()).isInstanceOf(EngineRule.ByteLevel.class);
-        return (EngineRule.ByteLevel) decision;
+        assertThat(decision).as(decision.reason()).isInstanceOf(EngineRule.BuiltIn.class);
+        return (EngineRule.BuiltIn) decision;
     }
 
     private String fallbackReason(Consumer<ObjectNode> change) throws IOException {

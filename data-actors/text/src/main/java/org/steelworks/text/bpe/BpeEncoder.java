@@ -14,7 +14,7 @@ import org.agrona.collections.IntArrayList;
  * of words, and O(n log n) for a word of length n. Thread-safe: it pools one set of scratch buffers per concurrent
  * caller.
  */
-public final class ByteLevelBpe {
+public final class BpeEncoder {
     /** The exclusive upper bound of token IDs. */
     public static final int MAX_IDS = MergeTable.MAX_IDS;
 
@@ -68,7 +68,7 @@ public final class ByteLevelBpe {
      * @param added the added tokens in file order, with distinct texts
      * @throws IllegalArgumentException if either token of a merge, or their concatenation, is not in the vocabulary
      */
-    public ByteLevelBpe(Options options, Vocabulary vocabulary, MergeList merges, List<AddedToken> added) {
+    public BpeEncoder(Options options, Vocabulary vocabulary, MergeList merges, List<AddedToken> added) {
         this.options = options;
         tables = BpeTables.of(vocabulary, merges, options.ignoreMerges());
         texts = new TokenTexts(vocabulary);

@@ -1,13 +1,13 @@
 package org.steelworks.text.tokens;
 
-import org.steelworks.text.bpe.ByteLevelBpe;
+import org.steelworks.text.bpe.BpeEncoder;
 
 /** The {@link TokenEngine} that uses the built-in byte-level BPE encoder. */
-final class ByteLevelEngine implements TokenEngine {
+final class BuiltInEngine implements TokenEngine {
     private final String name;
-    private volatile ByteLevelBpe encoder;
+    private volatile BpeEncoder encoder;
 
-    ByteLevelEngine(ByteLevelBpe encoder, String name) {
+    BuiltInEngine(BpeEncoder encoder, String name) {
         this.encoder = encoder;
         this.name = name;
     }
@@ -32,8 +32,8 @@ final class ByteLevelEngine implements TokenEngine {
         encoder = null;
     }
 
-    private ByteLevelBpe requireOpen() {
-        ByteLevelBpe current = encoder;
+    private BpeEncoder requireOpen() {
+        BpeEncoder current = encoder;
         if (current == null) {
             throw new IllegalStateException("tokenizer " + name + " is closed");
         }

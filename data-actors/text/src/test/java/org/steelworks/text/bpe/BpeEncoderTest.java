@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-class ByteLevelBpeTest {
-    private static final ByteLevelBpe.Options OPTIONS =
-            new ByteLevelBpe.Options(true, WordSplit.QWEN2, ByteLevelBpe.PrefixSpace.NOWHERE, false);
+class BpeEncoderTest {
+    private static final BpeEncoder.Options OPTIONS =
+            new BpeEncoder.Options(true, WordSplit.QWEN2, BpeEncoder.PrefixSpace.NOWHERE, false);
 
     private final Vocabulary vocabulary = new Vocabulary();
     private final MergeList merges = new MergeList();
 
-    ByteLevelBpeTest() {
+    BpeEncoderTest() {
         for (int value = 0; value < 256; value++) {
             vocabulary.put(Character.toString(ByteAlphabet.character((byte) value)), value);
         }
@@ -26,8 +26,8 @@ class ByteLevelBpeTest {
         merges.add(left, right);
     }
 
-    private ByteLevelBpe encoder(AddedToken... added) {
-        return new ByteLevelBpe(OPTIONS, vocabulary, merges, List.of(added));
+    private BpeEncoder encoder(AddedToken... added) {
+        return new BpeEncoder(OPTIONS, vocabulary, merges, List.of(added));
     }
 
     @Test
@@ -37,7 +37,7 @@ class ByteLevelBpeTest {
         merge("a", "a");
         merge("aa", "a");
 
-        ByteLevelBpe encoder = encoder();
+        BpeEncoder encoder = encoder();
 
         assertThat(encoder.encode("abc")).containsExactly('a', 256);
         assertThat(encoder.encode("ab")).containsExactly(257);
@@ -67,7 +67,7 @@ class ByteLevelBpeTest {
                 tokens.add(left + right);
             }
         }
-        ByteLevelBpe encoder = encoder();
+        BpeEncoder encoder = encoder();
         for (int i = 0; i < 80; i++) {
             StringBuilder word = new StringBuilder();
             int length = 20 + random.nextInt(200);
@@ -106,7 +106,7 @@ class ByteLevelBpeTest {
             merge(run, run);
             run += run;
         }
-        ByteLevelBpe encoder = encoder(new AddedToken(vocabulary.size(), "<<<<<<<<x", false, true, true, false, true));
+        BpeEncoder encoder = encoder(new AddedToken(vocabulary.size(), "<<<<<<<<x", false, true, true, false, true));
         int million = 1 << 20;
 
         assertThat(encoder.encode("a".repeat(million))).hasSize(million / 256);
@@ -121,7 +121,7 @@ class ByteLevelBpeTest {
     @Test
     void shouldNotLeakStateBetweenEncodeCalls() {
         merge("a", "b");
-        ByteLevelBpe encoder = encoder();
+        BpeEncoder encoder = encoder();
         int[] expected = encoder.encode("ab ab cab");
         encoder.encode("ab".repeat(100_000) + " x");
 
@@ -131,7 +131,7 @@ class ByteLevelBpeTest {
 
     @Test
     void invalidUtf8BecomesReplacementCharacters() {
-        ByteLevelBpe encoder = encoder();
+        BpeEncoder encoder = encoder();
 
         assertThat(encoder.decode(new int[] {0xE4, 0xB8, 'a'}, false)).isEqualTo("\uFFFDa");
         assertThat(encoder.decode(new int[] {0xED, 0xA0, 0x80}, false)).isEqualTo("\uFFFD\uFFFD\uFFFD");
