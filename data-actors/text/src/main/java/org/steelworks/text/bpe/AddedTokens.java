@@ -2,24 +2,22 @@ package org.steelworks.text.bpe;
 
 import com.ibm.icu.lang.UCharacter;
 import com.ibm.icu.lang.UProperty;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.agrona.collections.Int2IntHashMap;
 
 /**
  * Finds added tokens by leftmost-longest matching. Whitespace stripping follows Hugging Face's library. As in that
- * library, a rejected match still hides tokens that start inside it. Immutable and thread-safe.
+ * library, a rejected match still hides tokens that start inside it. One thread adds the tokens, and
+ * afterwards any thread may split texts.
  */
 final class AddedTokens {
     private static final int ROOT = 0;
     private static final int NONE = -1;
 
-    /** Receives the plain-text ranges and the added tokens, in order. */
-    interface Pieces {
-        void text(byte[] text, int from, int to);
-
-        void token(int id);
+    /** Receives the non-empty ranges between added tokens. */
+    interface PlainText {
+        void accept(byte[] text, int from, int to);
     }
 
     private final List<AddedToken> tokens = new ArrayList<>();
@@ -30,16 +28,15 @@ final class AddedTokens {
     private final Int2IntHashMap tokenByNode = new Int2IntHashMap(NONE);
 
     private int nodes = 1;
+    /** The number of distinct first bytes. Most tokenizers have only one, which is {@link #lastFirstByte}. */
+    private int firstBytes;
 
-    /** @param matchNormalized whether to match the tokens' normalized form */
-    AddedTokens(List<AddedToken> tokens, boolean matchNormalized) {
-        for (AddedToken token : tokens) {
-            byte[] content = token.content().getBytes(StandardCharsets.UTF_8);
-            add(token, matchNormalized ? CanonicalComposition.of(content, 0, content.length) : content);
-        }
-    }
+    private byte lastFirstByte;
 
-    private void add(AddedToken token, byte[] content) {
+    /** Adds a token that matches these bytes, unless an earlier token does. */
+    void add(AddedToken token, byte[] content) {
+        firstBytes += isFirstByte[content[0] & 0xFF] ? 0 : 1;
+        lastFirstByte = content[0];
         isFirstByte[content[0] & 0xFF] = true;
         int node = ROOT;
         for (byte next : content) {
@@ -60,15 +57,14 @@ final class AddedTokens {
         return node << 8 | (next & 0xFF);
     }
 
-    /** Splits {@code text[from, to)} at the added tokens, and passes the pieces to the callback. */
-    void split(byte[] text, int from, int to, Pieces pieces) {
+    boolean isEmpty() {
+        return tokens.isEmpty();
+    }
+
+    /** Appends the IDs of the added tokens in {@code text[from, to)}, and passes on the text between them, in order. */
+    void split(byte[] text, int from, int to, IdBuffer ids, PlainText plain) {
         int consumed = from;
-        int at = tokens.isEmpty() ? to : from;
-        while (at < to) {
-            if (!isFirstByte[text[at] & 0xFF]) {
-                at++;
-                continue;
-            }
+        for (int at = nextCandidate(text, from, to); at < to; at = nextCandidate(text, at, to)) {
             long match = longestMatch(text, at, to);
             if (match < 0) {
                 at++;
@@ -88,17 +84,29 @@ final class AddedTokens {
                 stop = spaceAfter(text, stop, to);
             }
             if (consumed < start) {
-                pieces.text(text, consumed, start);
+                plain.accept(text, consumed, start);
             }
             // A whitespace token is empty here if the previous token has already stripped it.
             if (start < stop) {
-                pieces.token(token.id());
+                ids.add(token.id());
             }
             consumed = stop;
         }
         if (consumed != to) {
-            pieces.text(text, consumed, to);
+            plain.accept(text, consumed, to);
         }
+    }
+
+    /** The first offset at which a token may start, or {@code to}. */
+    private int nextCandidate(byte[] text, int from, int to) {
+        if (firstBytes <= 1) {
+            return firstBytes == 0 ? to : PackedBytes.indexOf(lastFirstByte, text, from, to);
+        }
+        int at = from;
+        while (at < to && !isFirstByte[text[at] & 0xFF]) {
+            at++;
+        }
+        return at;
     }
 
     /**

@@ -1,18 +1,14 @@
 package org.steelworks.text.bpe;
 
-import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
+import java.util.Arrays;
+import java.util.Deque;
 import java.util.List;
-import java.util.Map;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import org.agrona.collections.IntArrayList;
+import java.util.concurrent.ConcurrentLinkedDeque;
 
 /**
- * A byte-level BPE tokenizer that produces the same IDs as Hugging Face tokenizers. It takes time linear in the number
- * of words, and O(n log n) for a word of length n. Thread-safe: it pools one set of scratch buffers per concurrent
- * caller.
+ * A byte-level or SentencePiece-like BPE tokenizer that produces the same IDs as Hugging Face tokenizers. It takes time
+ * linear in the length of the text. Thread-safe: it pools one set of caches and scratch buffers per concurrent caller.
  */
 public final class BpeEncoder {
     /** The exclusive upper bound of token IDs. */
@@ -21,12 +17,49 @@ public final class BpeEncoder {
     /** The maximum number of merges. */
     public static final int MAX_MERGES = MergeTable.MAX_MERGES;
 
-    /** An ID buffer that grows beyond this capacity is not reused. */
-    private static final int MAX_RETAINED_IDS = 1 << 16;
+    /** How the vocabulary spells text. */
+    public enum Spelling {
+        /** Byte-level BPE: each byte is a character of the {@link ByteAlphabet}. */
+        BYTES,
+        /** SentencePiece-like BPE: characters, with U+2581 for a space, and byte tokens for unknown characters. */
+        CHARACTERS;
+
+        /** Whether the vocabulary has the tokens to spell every text. */
+        public boolean isComplete(Vocabulary vocabulary) {
+            Alphabet alphabet = alphabet(vocabulary);
+            for (int value = 0; value < 256; value++) {
+                if (ByteAlphabet.isInText(value) && alphabet.byteId((byte) value) < 0) {
+                    return false;
+                }
+            }
+            return true;
+        }
+
+        /** Whether the encoder supports these merges, which must be well-formed pairs. None may join a byte token. */
+        public boolean supports(MergeList merges) {
+            return this == BYTES || !CharacterSymbols.mergesByteTokens(merges);
+        }
+
+        private Alphabet alphabet(Vocabulary vocabulary) {
+            return this == BYTES ? new ByteSymbols(vocabulary) : new CharacterSymbols(vocabulary);
+        }
+    }
+
+    /** What happens to the text between the added tokens that are not normalized. */
+    public enum Normalizer {
+        NONE,
+        NFC,
+        /** U+2581 replaces each space. */
+        METASPACE,
+        /** U+2581 is prepended, and replaces each space. */
+        PREFIXED_METASPACE
+    }
 
     /** Where to prepend a space to text that does not start with one. */
     public enum PrefixSpace {
         NOWHERE,
+        /** At the start of the text, unless an added token is there. */
+        AT_START,
         /** At the start of the text, and after each added token. */
         BEFORE_TEXT,
         /** Before every word. */
@@ -34,63 +67,85 @@ public final class BpeEncoder {
     }
 
     /**
-     * The normalization and pre-tokenization options.
+     * The steps of a tokenizer.
      *
-     * @param normalizeNfc whether to normalize the text to NFC
      * @param ignoreMerges whether a word in the vocabulary is emitted without merging
+     * @param stripsDecodedSpace whether decoding removes one space from the start of the text
      */
-    public record Options(boolean normalizeNfc, WordSplit split, PrefixSpace prefixSpace, boolean ignoreMerges) {}
-
-    /** The matchers for added tokens, applied before and after normalization. */
-    private record AddedTokenMatchers(AddedTokens unnormalized, AddedTokens normalized) {
-        static AddedTokenMatchers of(List<AddedToken> added, boolean normalizeNfc) {
-            return new AddedTokenMatchers(
-                    new AddedTokens(added.stream().filter(t -> !t.normalized()).toList(), false),
-                    new AddedTokens(
-                            added.stream().filter(AddedToken::normalized).toList(), normalizeNfc));
+    public record Options(
+            Spelling spelling,
+            Normalizer normalizer,
+            WordSplit split,
+            PrefixSpace prefixSpace,
+            boolean ignoreMerges,
+            boolean stripsDecodedSpace) {
+        public Options {
+            boolean hasWords = split != WordSplit.NONE;
+            if (hasWords != (spelling == Spelling.BYTES)
+                    || (!hasWords && (ignoreMerges || prefixSpace == PrefixSpace.BEFORE_WORD))) {
+                throw new IllegalArgumentException("only byte-level BPE has words, and it needs a split pattern");
+            }
         }
     }
+
+    /** The matchers for added tokens, applied before and after normalization. */
+    private record AddedTokenMatchers(AddedTokens unnormalized, AddedTokens normalized) {}
 
     private final Options options;
     private final BpeTables tables;
     private final AddedTokenMatchers allMatchers;
     private final AddedTokenMatchers withoutAddedTokens;
-    private final Map<Integer, AddedToken> addedById = new HashMap<>();
     private final TokenTexts texts;
-    private final Queue<Encoder> encoderPool = new ConcurrentLinkedQueue<>();
+    /** A stack, so that a single caller always gets the same caches. */
+    private final Deque<WordEncoder> encoderPool = new ConcurrentLinkedDeque<>();
 
     /**
      * Builds a tokenizer.
      *
-     * @param vocabulary the model's tokens, with distinct IDs below {@link #MAX_IDS}. It must cover every byte of valid
-     *     UTF-8
-     * @param merges at most {@link #MAX_MERGES} well-formed pairs
+     * @param vocabulary the model's tokens, with distinct IDs below {@link #MAX_IDS}. See {@link Spelling#isComplete}
+     * @param merges at most {@link #MAX_MERGES} well-formed pairs. See {@link Spelling#supports}
      * @param added the added tokens in file order, with distinct texts
      * @throws IllegalArgumentException if either token of a merge, or their concatenation, is not in the vocabulary
      */
     public BpeEncoder(Options options, Vocabulary vocabulary, MergeList merges, List<AddedToken> added) {
         this.options = options;
-        tables = BpeTables.of(vocabulary, merges, options.ignoreMerges());
-        texts = new TokenTexts(vocabulary);
-        allMatchers = AddedTokenMatchers.of(added, options.normalizeNfc());
-        withoutAddedTokens = AddedTokenMatchers.of(List.of(), options.normalizeNfc());
-        added.forEach(token -> addedById.put(token.id(), token));
+        tables = BpeTables.of(vocabulary, options.spelling().alphabet(vocabulary), merges, options.split());
+        texts = new TokenTexts(vocabulary, added);
+        allMatchers = matchers(added, options.normalizer());
+        withoutAddedTokens = matchers(List.of(), options.normalizer());
     }
 
-    /** Whether the vocabulary has a token for every byte that can occur in valid UTF-8. */
-    public static boolean coversAllBytes(Vocabulary vocabulary) {
-        for (int value = 0; value < 256; value++) {
-            if (ByteAlphabet.isInText(value)
-                    && vocabulary.id(Character.toString(ByteAlphabet.character((byte) value))) < 0) {
-                return false;
+    private static AddedTokenMatchers matchers(List<AddedToken> added, Normalizer normalizer) {
+        AddedTokenMatchers matchers = new AddedTokenMatchers(new AddedTokens(), new AddedTokens());
+        for (AddedToken token : added) {
+            byte[] content = token.content().getBytes(StandardCharsets.UTF_8);
+            if (token.normalized()) {
+                matchers.normalized().add(token, normalize(normalizer, content, 0, content.length));
+            } else {
+                matchers.unnormalized().add(token, content);
             }
         }
-        return true;
+        return matchers;
+    }
+
+    private static byte[] normalize(Normalizer normalizer, byte[] text, int from, int to) {
+        return switch (normalizer) {
+            case NONE -> Arrays.copyOfRange(text, from, to);
+            case NFC -> CanonicalComposition.of(text, from, to);
+            case METASPACE -> CharacterSymbols.replaceSpaces(text, from, to);
+            case PREFIXED_METASPACE ->
+                CharacterSymbols.replaceSpaces(Utf8.withPrefix(' ', text, from, to), 0, to - from + 1);
+        };
     }
 
     /** Encodes a text, which must be valid Unicode. */
     public int[] encode(String text) {
         return encode(text, allMatchers);
+    }
+
+    /** Appends the IDs of {@code utf8[from, to)}, which must be valid UTF-8. */
+    public void encode(byte[] utf8, int from, int to, IdBuffer ids) {
+        encode(utf8, from, to, allMatchers, ids);
     }
 
     /** Encodes a text, treating added tokens as ordinary characters. */
@@ -99,11 +154,58 @@ public final class BpeEncoder {
     }
 
     private int[] encode(String text, AddedTokenMatchers matchers) {
-        Encoder pooled = encoderPool.poll();
-        Encoder encoder = pooled == null ? new Encoder() : pooled;
-        int[] ids = encoder.encode(text.getBytes(StandardCharsets.UTF_8), matchers);
-        encoderPool.add(encoder);
-        return ids;
+        byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
+        IdBuffer ids = new IdBuffer();
+        encode(utf8, 0, utf8.length, matchers, ids);
+        return ids.toArray();
+    }
+
+    private void encode(byte[] text, int from, int to, AddedTokenMatchers matchers, IdBuffer ids) {
+        WordEncoder pooled = encoderPool.poll();
+        WordEncoder words = pooled == null ? new WordEncoder(tables, options) : pooled;
+        int firstId = ids.size();
+        AddedTokens.PlainText plain =
+                (piece, start, end) -> encodePlain(piece, start, end, ids.size() == firstId, words, ids);
+        matchers.unnormalized()
+                .split(
+                        text,
+                        from,
+                        to,
+                        ids,
+                        (piece, start, end) -> normalizeAndSplit(piece, start, end, matchers.normalized(), ids, plain));
+        encoderPool.push(words);
+    }
+
+    private void normalizeAndSplit(
+            byte[] text, int from, int to, AddedTokens tokens, IdBuffer ids, AddedTokens.PlainText plain) {
+        Normalizer normalizer = options.normalizer();
+        // The alphabet reads a space as U+2581, so only added tokens need the replacement.
+        boolean changes = normalizer == Normalizer.NFC
+                ? CanonicalComposition.mayChange(text, from, to)
+                : normalizer != Normalizer.NONE && !tokens.isEmpty();
+        if (changes) {
+            byte[] normalized = normalize(normalizer, text, from, to);
+            tokens.split(normalized, 0, normalized.length, ids, plain);
+        } else if (normalizer == Normalizer.PREFIXED_METASPACE) {
+            plain.accept(Utf8.withPrefix(' ', text, from, to), 0, to - from + 1);
+        } else {
+            tokens.split(text, from, to, ids, plain);
+        }
+    }
+
+    private void encodePlain(byte[] text, int from, int to, boolean isAtStart, WordEncoder words, IdBuffer ids) {
+        PrefixSpace prefix = options.prefixSpace();
+        if ((prefix == PrefixSpace.BEFORE_TEXT || (prefix == PrefixSpace.AT_START && isAtStart))
+                && !beginsWithSpace(text, from)) {
+            words.encode(Utf8.withPrefix(' ', text, from, to), 0, to - from + 1, ids);
+        } else {
+            words.encode(text, from, to, ids);
+        }
+    }
+
+    private boolean beginsWithSpace(byte[] text, int from) {
+        return text[from] == ' '
+                || (options.spelling() == Spelling.CHARACTERS && CharacterSymbols.beginsWithMetaspace(text, from));
     }
 
     /**
@@ -112,86 +214,12 @@ public final class BpeEncoder {
      * @param skipSpecial whether to omit special tokens
      */
     public String decode(int[] ids, boolean skipSpecial) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream(4 * ids.length);
-        for (int id : ids) {
-            AddedToken token = addedById.get(id);
-            if (token == null) {
-                texts.append(id, bytes);
-            } else if (!skipSpecial || !token.special()) {
-                TokenTexts.append(token.content(), bytes);
-            }
-        }
-        return Utf8.decodeLossy(bytes.toByteArray(), bytes.size());
+        String text = tables.alphabet().decode(texts.of(ids, skipSpecial));
+        return options.stripsDecodedSpace() && text.startsWith(" ") ? text.substring(1) : text;
     }
 
-    /** Reusable scratch state that encodes one text at a time. */
-    private final class Encoder {
-        private final WordEncoder words = new WordEncoder(tables);
-        private IntArrayList ids = new IntArrayList();
-
-        int[] encode(byte[] text, AddedTokenMatchers matchers) {
-            matchers.unnormalized().split(text, 0, text.length, new AddedTokens.Pieces() {
-                @Override
-                public void text(byte[] piece, int from, int to) {
-                    normalize(piece, from, to, matchers.normalized());
-                }
-
-                @Override
-                public void token(int id) {
-                    ids.addInt(id);
-                }
-            });
-            int[] result = ids.toIntArray();
-            ids.clear();
-            if (ids.capacity() > MAX_RETAINED_IDS) {
-                ids = new IntArrayList();
-            }
-            return result;
-        }
-
-        private void normalize(byte[] text, int from, int to, AddedTokens normalized) {
-            boolean changes = options.normalizeNfc() && CanonicalComposition.mayChange(text, from, to);
-            byte[] piece = changes ? CanonicalComposition.of(text, from, to) : text;
-            normalized.split(piece, changes ? 0 : from, changes ? piece.length : to, new AddedTokens.Pieces() {
-                @Override
-                public void text(byte[] plain, int start, int end) {
-                    split(plain, start, end);
-                }
-
-                @Override
-                public void token(int id) {
-                    ids.addInt(id);
-                }
-            });
-        }
-
-        private void split(byte[] text, int from, int to) {
-            if (options.prefixSpace() == PrefixSpace.BEFORE_TEXT && text[from] != ' ') {
-                words(withPrefixSpace(text, from, to), 0, to - from + 1);
-            } else {
-                words(text, from, to);
-            }
-        }
-
-        private void words(byte[] text, int from, int to) {
-            WordSplit split = options.split();
-            boolean prefix = options.prefixSpace() == PrefixSpace.BEFORE_WORD;
-            for (int at = from; at < to; ) {
-                int end = split.end(text, at, to);
-                if (prefix && text[at] != ' ') {
-                    words.encode(withPrefixSpace(text, at, end), 0, end - at + 1, ids);
-                } else {
-                    words.encode(text, at, end, ids);
-                }
-                at = end;
-            }
-        }
-
-        private byte[] withPrefixSpace(byte[] text, int from, int to) {
-            byte[] withPrefixSpace = new byte[to - from + 1];
-            withPrefixSpace[0] = ' ';
-            System.arraycopy(text, from, withPrefixSpace, 1, to - from);
-            return withPrefixSpace;
-        }
+    /** The size in bytes of the caches that no call is using. */
+    long cacheBytes() {
+        return encoderPool.stream().mapToLong(WordEncoder::cacheBytes).sum();
     }
 }

@@ -3,12 +3,13 @@ package org.steelworks.text.bpe;
 import com.ibm.icu.lang.UCharacter;
 import com.ibm.icu.text.Normalizer2;
 import com.ibm.icu.util.VersionInfo;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.TreeMap;
 
 /**
  * NFC normalization that matches Hugging Face tokenizers, which uses Unicode 9. Newer characters are unchanged, and
- * block the composition of their neighbors. Takes O(n log n) time for any order of combining marks.
+ * block the composition of their neighbors. Takes linear time for any order of combining marks. Text that
+ * cannot change is only copied.
  */
 final class CanonicalComposition {
     private static final VersionInfo UNICODE_9 = VersionInfo.getInstance(9);
@@ -18,119 +19,147 @@ final class CanonicalComposition {
     private static final int STARTER = 0;
     private static final int NONE = -1;
 
-    private static final int POINT_BITS = 21;
-    private static final int CLASS_SHIFT = 55;
+    /** A growing UTF-8 text. */
+    private static final class Text {
+        private byte[] bytes;
+        private int size;
 
-    /**
-     * Each entry packs the combining class, the index and the code point, from high to low bits. Sorting the values
-     * therefore sorts marks stably by class.
-     */
-    private long[] points = new long[64];
+        Text(int capacity) {
+            bytes = new byte[capacity];
+        }
 
-    private int count;
+        void append(int codePoint) {
+            reserve(4);
+            size = Utf8.put(codePoint, bytes, size);
+        }
 
-    private CanonicalComposition() {}
+        void append(byte[] text, int from, int to) {
+            reserve(to - from);
+            System.arraycopy(text, from, bytes, size, to - from);
+            size += to - from;
+        }
+
+        private void reserve(int count) {
+            if (bytes.length - size < count) {
+                bytes = Arrays.copyOf(bytes, Math.max(Math.addExact(size, count), size + (size >> 1)));
+            }
+        }
+    }
+
+    private final Text composed;
+    /** The marks since the last starter by combining class, each class in the order of the text. */
+    private final TreeMap<Integer, Text> marks = new TreeMap<>();
+    /** The marks after {@link #starter} that did not compose with it, in canonical order. */
+    private final Text uncomposed = new Text(16);
+
+    private int starter = NONE;
+
+    private CanonicalComposition(int capacity) {
+        composed = new Text(capacity);
+    }
 
     /** Whether the text has a character that NFC may compose, decompose or reorder. */
     static boolean mayChange(byte[] text, int from, int to) {
-        for (int at = from; at < to; at++) {
-            if (CharacterClasses.mayCompose(text[at]) && CharacterClasses.mayChangeUnderNfc(Utf8.codePoint(text, at))) {
-                return true;
+        return nextChange(text, from, to) < to;
+    }
+
+    /** The offset of the first character that NFC may change, or {@code to}. */
+    private static int nextChange(byte[] text, int from, int to) {
+        for (int block = from; block < to; block += Math.min(Long.BYTES, to - block)) {
+            long bytes = PackedBytes.padded(text, block);
+            for (long leads = bytes & (bytes << 1) & PackedBytes.HIGH_BITS; leads != 0; leads &= leads - 1) {
+                int at = block + (Long.numberOfTrailingZeros(leads) >> 3);
+                if (at < to && mayChangeAt(text, at)) {
+                    return at;
+                }
             }
         }
-        return false;
+        return to;
+    }
+
+    private static boolean mayChangeAt(byte[] text, int at) {
+        return CharacterClasses.mayCompose(text[at]) && CharacterClasses.mayChangeUnderNfc(Utf8.codePoint(text, at));
     }
 
     /** Returns the text in NFC. */
     static byte[] of(byte[] text, int from, int to) {
-        if (!mayChange(text, from, to)) {
+        int change = nextChange(text, from, to);
+        if (change == to) {
             return Arrays.copyOfRange(text, from, to);
         }
-        CanonicalComposition composition = new CanonicalComposition();
-        for (int at = from; at < to; at += Utf8.length(text[at])) {
-            composition.add(Utf8.codePoint(text, at));
+        CanonicalComposition composition = new CanonicalComposition(to - from + 4);
+        int done = from;
+        for (; change < to; change = nextChange(text, done, to)) {
+            // The character before the change may compose with it. Nothing earlier can.
+            int start = change == from ? from : Utf8.previousCodePointStart(text, change);
+            composition.composed.append(text, done, start);
+            for (done = start;
+                    done < to && (done < change || mayChangeAt(text, done));
+                    done += Utf8.length(text[done])) {
+                composition.decompose(Utf8.codePoint(text, done));
+            }
+            composition.composeMarks();
+            composition.flush();
         }
-        composition.sortMarks();
-        return composition.compose();
+        composition.composed.append(text, done, to);
+        return Arrays.copyOf(composition.composed.bytes, composition.composed.size);
     }
 
     private static boolean isInUnicode9(int codePoint) {
         return UCharacter.getAge(codePoint).compareTo(UNICODE_9) <= 0;
     }
 
-    private void add(int codePoint) {
+    private void decompose(int codePoint) {
         String decomposition = isInUnicode9(codePoint) ? DECOMPOSED.getDecomposition(codePoint) : null;
         if (decomposition == null) {
-            append(codePoint);
+            add(codePoint);
         } else {
-            decomposition.codePoints().forEach(this::append);
+            decomposition.codePoints().forEach(this::add);
         }
     }
 
-    private void append(int codePoint) {
-        if (count == points.length) {
-            points = Arrays.copyOf(points, 2 * count);
+    private void add(int codePoint) {
+        int combiningClass = isInUnicode9(codePoint) ? COMPOSED.getCombiningClass(codePoint) : STARTER;
+        if (combiningClass != STARTER) {
+            marks.computeIfAbsent(combiningClass, unused -> new Text(8)).append(codePoint);
+            return;
         }
-        long combining = isInUnicode9(codePoint) ? COMPOSED.getCombiningClass(codePoint) : STARTER;
-        points[count] = combining << CLASS_SHIFT | (long) count << POINT_BITS | codePoint;
-        count++;
+        composeMarks();
+        if (uncomposed.size > 0 || !compose(codePoint)) {
+            flush();
+            starter = codePoint;
+        }
     }
 
-    private static int combiningClass(long point) {
-        return (int) (point >>> CLASS_SHIFT);
-    }
-
-    private static int codePoint(long point) {
-        return (int) point & (1 << POINT_BITS) - 1;
-    }
-
-    /** Sorts each run of marks by class. */
-    private void sortMarks() {
-        int start = 0;
-        for (int end = 0; end <= count; end++) {
-            if (end == count || combiningClass(points[end]) == STARTER) {
-                Arrays.sort(points, start, end);
-                start = end + 1;
+    /** A mark that does not compose blocks the later marks of its class. */
+    private void composeMarks() {
+        for (Text run : marks.values()) {
+            int at = 0;
+            while (at < run.size && compose(Utf8.codePoint(run.bytes, at))) {
+                at += Utf8.length(run.bytes[at]);
             }
+            uncomposed.append(run.bytes, at, run.size);
         }
+        marks.clear();
     }
 
-    private byte[] compose() {
-        StringBuilder composed = new StringBuilder(count);
-        StringBuilder marks = new StringBuilder();
-        int starter = NONE;
-        int lastClass = NONE;
-        for (int i = 0; i < count; i++) {
-            int next = codePoint(points[i]);
-            int nextClass = combiningClass(points[i]);
-            // An intervening mark blocks composition unless its combining class is lower.
-            int composite = starter != NONE && lastClass < nextClass ? pair(starter, next) : NONE;
-            if (composite >= 0) {
-                starter = composite;
-            } else if (nextClass == STARTER) {
-                append(composed, starter, marks);
-                starter = next;
-                lastClass = NONE;
-            } else if (starter == NONE) {
-                composed.appendCodePoint(next);
-            } else {
-                marks.appendCodePoint(next);
-                lastClass = nextClass;
-            }
+    /** Composes a character with the starter, and returns whether that was possible. */
+    private boolean compose(int next) {
+        int composite = starter != NONE && isInUnicode9(starter) && isInUnicode9(next)
+                ? COMPOSED.composePair(starter, next)
+                : NONE;
+        if (composite >= 0) {
+            starter = composite;
         }
-        append(composed, starter, marks);
-        return composed.toString().getBytes(StandardCharsets.UTF_8);
+        return composite >= 0;
     }
 
-    private static int pair(int first, int second) {
-        return isInUnicode9(first) && isInUnicode9(second) ? COMPOSED.composePair(first, second) : NONE;
-    }
-
-    private static void append(StringBuilder composed, int starter, StringBuilder marks) {
+    private void flush() {
         if (starter != NONE) {
-            composed.appendCodePoint(starter);
+            composed.append(starter);
         }
-        composed.append(marks);
-        marks.setLength(0);
+        composed.append(uncomposed.bytes, 0, uncomposed.size);
+        uncomposed.size = 0;
+        starter = NONE;
     }
 }

@@ -5,115 +5,84 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.Map;
 
 /**
  * The code point properties that pre-tokenization and normalization use. They match Hugging Face tokenizers: Unicode 16
  * for regex classes and Unicode 9 for composition. The table is a resource, because the JDK's Unicode version varies by
- * release.
+ * release. Each class is one bit, so a set of classes is a mask.
  */
 final class CharacterClasses {
-    /** Not a letter, number or whitespace. */
-    static final int OTHER = 0;
-    /** {@code \p{L}}. */
-    static final int LETTER = 1;
+    /** Not a letter, mark, number or whitespace. */
+    static final int OTHER = 1;
+    /** {@code \p{Lu}} and {@code \p{Lt}}. */
+    static final int UPPER = 2;
+    /** {@code \p{Ll}}. */
+    static final int LOWER = 4;
+    /** {@code \p{Lm}} and {@code \p{Lo}}. */
+    static final int UNCASED = 8;
+    /** {@code \p{M}}. */
+    static final int MARK = 16;
     /** {@code \p{N}}. */
-    static final int NUMBER = 2;
+    static final int NUMBER = 32;
     /** {@code \s}. */
-    static final int SPACE = 3;
+    static final int SPACE = 64;
+
+    /** {@code \p{L}}. */
+    static final int LETTER = UPPER | LOWER | UNCASED;
 
     static final String RESOURCE = "/bpe/character-classes.txt";
 
-    private static final int CLASS_MASK = 3;
-    private static final int COMPOSES = 4;
-    private static final int CODE_POINTS = Character.MAX_CODE_POINT + 1;
-    private static final int BLOCK_BITS = 7;
-    private static final int BLOCK = 1 << BLOCK_BITS;
+    private static final int COMPOSES = 128;
 
-    /** The offset in {@link #BLOCKS} of each block of code points. Identical blocks are stored once. */
-    private static final char[] BLOCK_OFFSETS = new char[CODE_POINTS >> BLOCK_BITS];
+    /** The class of each code point, and {@link #COMPOSES}. */
+    private static final byte[] ENTRIES = new byte[Character.MAX_CODE_POINT + 1];
 
-    private static final byte[] BLOCKS;
-
-    /** For each UTF-8 lead byte, the class shared by all code points that start with it, or {@link #MIXED}. */
+    /** The union of the entries of the code points that start with each byte. {@link #OTHER} is not recorded. */
     private static final byte[] BY_FIRST_BYTE = new byte[256];
 
-    private static final byte MIXED = -1;
-
-    /** The UTF-8 lead bytes of the code points that NFC may change. */
-    private static final boolean[] COMPOSING_BYTES = new boolean[256];
-
     static {
-        byte[] all = read();
-        byte[] blocks = new byte[CODE_POINTS];
-        Map<ByteBuffer, Integer> offsetsByContent = new HashMap<>();
-        for (int block = 0; block < BLOCK_OFFSETS.length; block++) {
-            ByteBuffer content = ByteBuffer.wrap(all, block << BLOCK_BITS, BLOCK);
-            Integer offset = offsetsByContent.get(content);
-            if (offset == null) {
-                offset = offsetsByContent.size() << BLOCK_BITS;
-                content.duplicate().get(blocks, offset, BLOCK);
-                offsetsByContent.put(content, offset);
-            }
-            BLOCK_OFFSETS[block] = (char) (int) offset;
+        Arrays.fill(ENTRIES, 0, 1 << 10, (byte) OTHER);
+        // Copying is fast before the JVM has compiled anything, and a loop over the table is not.
+        for (int filled = 1 << 10; filled < ENTRIES.length; filled *= 2) {
+            System.arraycopy(ENTRIES, 0, ENTRIES, filled, Math.min(filled, ENTRIES.length - filled));
         }
-        BLOCKS = Arrays.copyOf(blocks, offsetsByContent.size() << BLOCK_BITS);
-        Arrays.fill(BY_FIRST_BYTE, MIXED);
-        for (int codePoint = 0; codePoint < 0x80; codePoint++) {
-            BY_FIRST_BYTE[codePoint] = (byte) of(codePoint);
-        }
-        for (int first = 0xE1; first <= 0xEF; first++) {
-            BY_FIRST_BYTE[first] = common((first & 0xF) << 12);
-        }
+        read();
     }
 
     private CharacterClasses() {}
 
-    /** The class shared by the 4096 code points that start at {@code from}, or {@link #MIXED}. */
-    private static byte common(int from) {
-        byte common = (byte) of(from);
-        for (int codePoint = from; codePoint < from + 0x1000; codePoint++) {
-            if (of(codePoint) != common) {
-                return MIXED;
-            }
-        }
-        return common;
-    }
-
     /** The class of a code point. */
     static int of(int codePoint) {
-        return entry(codePoint) & CLASS_MASK;
+        return ENTRIES[codePoint] & (COMPOSES - 1);
     }
 
     /** The class of the code point that begins at {@code at} in valid UTF-8. */
     static int at(byte[] text, int at) {
-        byte common = BY_FIRST_BYTE[text[at] & 0xFF];
-        return common >= 0 ? common : of(Utf8.codePoint(text, at));
+        return of(Utf8.codePoint(text, at));
+    }
+
+    /** Whether the UTF-8 of any code point of these classes, which exclude {@link #OTHER}, begins with this byte. */
+    static boolean mayBegin(int classes, byte first) {
+        return (BY_FIRST_BYTE[first & 0xFF] & classes) != 0;
     }
 
     /** Whether a text with this code point may differ from its canonical composition. */
     static boolean mayChangeUnderNfc(int codePoint) {
-        return (entry(codePoint) & COMPOSES) != 0;
+        return (ENTRIES[codePoint] & COMPOSES) != 0;
     }
 
     /** Whether {@link #mayChangeUnderNfc} holds for any code point whose UTF-8 begins with this byte. */
     static boolean mayCompose(byte first) {
-        return COMPOSING_BYTES[first & 0xFF];
-    }
-
-    private static byte entry(int codePoint) {
-        return BLOCKS[BLOCK_OFFSETS[codePoint >> BLOCK_BITS] + (codePoint & BLOCK - 1)];
+        return mayBegin(COMPOSES, first);
     }
 
     /**
-     * Loads the resource. Each line has a class and the first and last code point of a range, such as {@code L 41 5A}.
+     * Loads the resource. Each line has a class and the first and last code point of a range, such as {@code U 41 5a}.
+     * The ranges of composition come last.
      */
-    private static byte[] read() {
-        byte[] all = new byte[CODE_POINTS];
+    private static void read() {
         try (InputStream in = CharacterClasses.class.getResourceAsStream(RESOURCE)) {
             if (in == null) {
                 throw new IllegalStateException("resource " + RESOURCE + " is not on the class path: build again");
@@ -121,32 +90,39 @@ final class CharacterClasses {
             BufferedReader lines = new BufferedReader(new InputStreamReader(in, StandardCharsets.US_ASCII));
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 if (!line.startsWith("#")) {
-                    mark(all, line);
+                    mark(line);
                 }
             }
         } catch (IOException e) {
             throw new UncheckedIOException("resource " + RESOURCE + " cannot be read", e);
         }
-        return all;
     }
 
-    private static void mark(byte[] all, String line) {
-        int space = line.indexOf(' ', 2);
-        int bits =
+    private static void mark(String line) {
+        int bit =
                 switch (line.charAt(0)) {
-                    case 'L' -> LETTER;
+                    case 'U' -> UPPER;
+                    case 'L' -> LOWER;
+                    case 'O' -> UNCASED;
+                    case 'M' -> MARK;
                     case 'N' -> NUMBER;
                     case 'S' -> SPACE;
                     case 'C' -> COMPOSES;
                     default ->
                         throw new IllegalStateException("resource " + RESOURCE + " has the unknown line " + line);
                 };
+        int space = line.indexOf(' ', 2);
+        int first = Integer.parseInt(line, 2, space, 16);
         int last = Integer.parseInt(line, space + 1, line.length(), 16);
-        for (int codePoint = Integer.parseInt(line, 2, space, 16); codePoint <= last; codePoint++) {
-            all[codePoint] |= (byte) bits;
-            if (bits == COMPOSES) {
-                COMPOSING_BYTES[Utf8.leadByte(codePoint)] = true;
+        if (bit == COMPOSES) {
+            for (int codePoint = first; codePoint <= last; codePoint++) {
+                ENTRIES[codePoint] |= (byte) bit;
             }
+        } else {
+            Arrays.fill(ENTRIES, first, last + 1, (byte) bit);
+        }
+        for (int lead = Utf8.leadByte(first); lead <= Utf8.leadByte(last); lead++) {
+            BY_FIRST_BYTE[lead] |= (byte) bit;
         }
     }
 }

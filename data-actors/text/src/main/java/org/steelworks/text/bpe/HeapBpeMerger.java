@@ -1,18 +1,27 @@
 package org.steelworks.text.bpe;
 
 import java.util.Arrays;
-import org.agrona.collections.IntArrayList;
 
 /**
- * Applies BPE merges to a long word in O(n log n) time, using a heap. The buffers are reused unless they have grown
- * large. Not thread-safe.
+ * Applies BPE merges to a long piece with a heap, one window at a time. The time is linear and the memory is bounded.
+ *
+ * <p>A sequence of tokens is the encoding of its text exactly if each two neighbors are the encoding of theirs, in any
+ * order of merges. So windows overlap: the next one starts at a token that lies a margin before the end of this one. If
+ * it yields the same first token, all neighbors are valid and the result is exact. Otherwise the piece is encoded again
+ * with a wider margin. The margin that suffices depends on the merges, and not on the length of the text.
+ *
+ * <p>Not thread-safe, because it holds scratch buffers.
  */
 final class HeapBpeMerger {
-    private static final int RETAINED_CAPACITY = 1 << 12;
+    private static final int FIRST_MARGIN = 256;
+    private static final int WINDOW_MARGINS = 16;
+    private static final int RETAINED_CAPACITY = FIRST_MARGIN * WINDOW_MARGINS;
     private static final int END = -1;
 
+    private final Alphabet alphabet;
     private final MergeTable merges;
     private int[] ids = new int[0];
+    private int[] starts = new int[0];
     private int[] previous = new int[0];
     private int[] next = new int[0];
     /** The rank of the pair that starts at each position. Positions removed by a merge have no rank. */
@@ -23,22 +32,61 @@ final class HeapBpeMerger {
 
     private int heapSize;
 
-    HeapBpeMerger(MergeTable merges) {
+    HeapBpeMerger(Alphabet alphabet, MergeTable merges) {
+        this.alphabet = alphabet;
         this.merges = merges;
     }
 
-    /** Appends the token IDs of the word {@code text[from, to)}. */
-    void encode(byte[] text, int from, int to, int[] byteIds, IntArrayList out) {
-        int length = to - from;
-        if (ids.length < length) {
-            reserve(Math.max(length, RETAINED_CAPACITY));
+    /** Appends the token IDs of the non-empty piece {@code text[from, to)}. */
+    void encode(byte[] text, int from, int to, IdBuffer out) {
+        int first = out.size();
+        for (long margin = FIRST_MARGIN; !encodeInWindows(text, from, to, margin, out); margin *= 4) {
+            out.setSize(first);
         }
+        if (ids.length > RETAINED_CAPACITY) {
+            reserve(RETAINED_CAPACITY);
+        }
+    }
+
+    /** Returns false if the margin is too narrow. The IDs that were appended are then invalid. */
+    private boolean encodeInWindows(byte[] text, int from, int to, long margin, IdBuffer out) {
+        int start = from;
+        int expected = Vocabulary.NONE;
+        while (true) {
+            int end = (int) Math.min(to, start + margin * WINDOW_MARGINS);
+            if (end < to) {
+                end = Utf8.previousCodePointStart(text, end + 1);
+            }
+            mergeAll(text, start, end);
+            if (expected != Vocabulary.NONE && ids[0] != expected) {
+                return false;
+            }
+            int at = 0;
+            for (; next[at] != END && (end == to || starts[next[at]] <= end - margin); at = next[at]) {
+                out.add(ids[at]);
+            }
+            if (end == to) {
+                out.add(ids[at]);
+                return true;
+            }
+            if (starts[at] - start < margin) {
+                return false;
+            }
+            start = starts[at];
+            expected = ids[at];
+        }
+    }
+
+    private void mergeAll(byte[] text, int from, int to) {
+        if (ids.length < to - from) {
+            reserve(Math.max(to - from, RETAINED_CAPACITY));
+        }
+        int count = alphabet.read(text, from, to, ids, starts);
         heapSize = 0;
-        for (int i = 0; i < length; i++) {
-            ids[i] = byteIds[text[from + i] & 0xFF];
+        for (int i = 0; i < count; i++) {
             previous[i] = i - 1;
-            next[i] = i + 1 < length ? i + 1 : END;
-            setRank(i, i + 1 < length ? merges.rank(text[from + i], text[from + i + 1]) : MergeTable.NONE);
+            next[i] = i + 1 < count ? i + 1 : END;
+            setRank(i, i + 1 < count ? merges.rank(ids[i], ids[i + 1]) : MergeTable.NONE);
         }
         while (heapSize > 0) {
             long lowest = pop();
@@ -47,16 +95,11 @@ final class HeapBpeMerger {
                 merge(at);
             }
         }
-        for (int i = 0; i != END; i = next[i]) {
-            out.addInt(ids[i]);
-        }
-        if (ids.length > RETAINED_CAPACITY) {
-            reserve(RETAINED_CAPACITY);
-        }
     }
 
     private void reserve(int length) {
         ids = new int[length];
+        starts = new int[length];
         previous = new int[length];
         next = new int[length];
         ranks = new int[length];

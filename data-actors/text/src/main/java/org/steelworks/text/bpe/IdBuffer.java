@@ -26,8 +26,12 @@ public final class IdBuffer {
 
     /** Appends IDs. */
     public void addAll(int[] more) {
-        System.arraycopy(more, 0, reserve(more.length), size, more.length);
-        size += more.length;
+        addAll(more, 0, more.length);
+    }
+
+    void addAll(int[] more, int from, int count) {
+        System.arraycopy(more, from, reserve(count), size, count);
+        size += count;
     }
 
     /** Removes all IDs and keeps the capacity. */
@@ -43,10 +47,14 @@ public final class IdBuffer {
     /** Makes room for {@code count} more IDs, and returns the backing array. */
     int[] reserve(int count) {
         if (ids.length - size < count) {
-            int grown = (int) Math.min(MAX_CAPACITY, (long) ids.length + (ids.length >> 1));
-            ids = Arrays.copyOf(ids, Math.max(Math.addExact(size, count), grown));
+            grow(count);
         }
         return ids;
+    }
+
+    private void grow(int count) {
+        int grown = (int) Math.min(MAX_CAPACITY, (long) ids.length + (ids.length >> 1));
+        ids = Arrays.copyOf(ids, Math.max(Math.addExact(size, count), grown));
     }
 
     /** Sets the number of IDs, after they were written into the backing array. */

@@ -14,12 +14,13 @@ import java.util.Arrays;
  * Immutable and thread-safe.
  */
 final class MergeTable {
-    /** The rank of a pair that cannot be merged. It sorts after all real ranks. */
-    static final int NONE = Integer.MAX_VALUE;
+    static final int ID_BITS = 21;
 
-    private static final int ID_BITS = 21;
     private static final int RANK_BITS = 22;
     private static final int RANK_MASK = (1 << RANK_BITS) - 1;
+
+    /** The rank of a pair that cannot be merged. It sorts after all real ranks. */
+    static final int NONE = RANK_MASK;
 
     /** The exclusive limit on IDs. Neither an ID nor a rank may have all bits set, because that marks a free slot. */
     static final int MAX_IDS = (1 << ID_BITS) - 1;
@@ -51,11 +52,9 @@ final class MergeTable {
     /**
      * Builds the table.
      *
-     * @param byteIds the token ID of each byte. It may be {@link Vocabulary#NONE} for a byte that valid text never
-     *     contains
      * @throws IllegalArgumentException if either token of a merge, or their concatenation, is not in the vocabulary
      */
-    static MergeTable of(MergeList merges, Vocabulary vocabulary, int[] byteIds) {
+    static MergeTable of(MergeList merges, Vocabulary vocabulary, Alphabet alphabet) {
         MergeTable table = new MergeTable(merges.size());
         Pair pair = new Pair(merges, vocabulary);
         for (int rank = 0; rank < merges.size(); rank++) {
@@ -67,8 +66,8 @@ final class MergeTable {
             table.mergedTokenId[rank] = pair.mergedId;
         }
         for (int bytes = 0; bytes < table.byteRanks.length; bytes++) {
-            int left = byteIds[bytes >> 8];
-            int right = byteIds[bytes & 0xFF];
+            int left = alphabet.byteId((byte) (bytes >> 8));
+            int right = alphabet.byteId((byte) bytes);
             table.byteRanks[bytes] = left < 0 || right < 0 ? NONE : table.rank(left, right);
         }
         return table;

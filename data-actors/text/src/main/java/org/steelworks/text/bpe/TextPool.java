@@ -11,7 +11,10 @@ public final class TextPool {
 
     /** Appends a string and returns its index. */
     public int add(String text) {
-        byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
+        return add(text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    int add(byte[] utf8) {
         int start = end(size - 1);
         if (bytes.length - start < utf8.length) {
             bytes = Arrays.copyOf(bytes, Math.max(Math.addExact(start, utf8.length), start + (start >> 1)));

@@ -11,6 +11,27 @@ final class Utf8 {
         return leadByte >= 0 ? 1 : leadByte < (byte) 0xE0 ? 2 : leadByte < (byte) 0xF0 ? 3 : 4;
     }
 
+    /** Whether a byte continues a sequence. */
+    static boolean isContinuation(byte value) {
+        return value < (byte) 0xC0;
+    }
+
+    /** The bytes of the character at {@code offset}, with the first in the lowest bits. */
+    static int packed(byte[] text, int offset) {
+        byte leadByte = text[offset];
+        return leadByte >= 0
+                ? leadByte
+                : (int) (PackedBytes.padded(text, offset) & PackedBytes.firstBytes(length(leadByte)));
+    }
+
+    /** Returns an ASCII character followed by {@code text[from, to)}. */
+    static byte[] withPrefix(char prefix, byte[] text, int from, int to) {
+        byte[] prefixed = new byte[to - from + 1];
+        prefixed[0] = (byte) prefix;
+        System.arraycopy(text, from, prefixed, 1, to - from);
+        return prefixed;
+    }
+
     /** The UTF-8 length of the first {@code units} UTF-16 units of a text. */
     static int bytes(String text, int units) {
         return text.substring(0, units).getBytes(StandardCharsets.UTF_8).length;
@@ -37,7 +58,7 @@ final class Utf8 {
     /** The start offset of the code point that precedes {@code end}. */
     static int previousCodePointStart(byte[] text, int end) {
         int offset = end - 1;
-        while ((text[offset] & 0xC0) == 0x80) {
+        while (isContinuation(text[offset])) {
             offset--;
         }
         return offset;

@@ -14,6 +14,7 @@ public final class Vocabulary {
     private int[] slots = new int[1 << 8];
 
     private int largestId = NONE;
+    private int longestToken;
 
     /** Adds a token, or replaces the ID of an existing token. */
     public void put(String text, int id) {
@@ -22,7 +23,7 @@ public final class Vocabulary {
         if (slots[slot] != 0) {
             ids[slots[slot] - 1] = id;
         } else {
-            int index = texts.add(text);
+            int index = texts.add(utf8);
             if (index == ids.length) {
                 ids = Arrays.copyOf(ids, index + (index >> 1));
             }
@@ -33,6 +34,7 @@ public final class Vocabulary {
             }
         }
         largestId = Math.max(largestId, id);
+        longestToken = Math.max(longestToken, utf8.length);
     }
 
     /** Releases unused capacity. */
@@ -49,6 +51,11 @@ public final class Vocabulary {
     /** The largest id that was given, or {@link #NONE}. */
     public int largestId() {
         return largestId;
+    }
+
+    /** The UTF-8 length of the longest token. */
+    int longestToken() {
+        return longestToken;
     }
 
     /** The id of a token, or {@link #NONE}. */

@@ -1,57 +1,128 @@
 package org.steelworks.text.bpe;
 
-import org.agrona.collections.IntArrayList;
-
 /**
- * Encodes one word with BPE. It starts from the bytes and repeatedly merges the lowest-ranked pair, leftmost on ties.
- * Not thread-safe, because it holds scratch buffers.
+ * Encodes normalized text without added tokens. It cuts the text into segments, a segment into words, and a word into
+ * pieces, which it merges. A segment or piece that is in a cache skips the later steps. Not thread-safe, because it holds
+ * the caches and scratch buffers.
  */
 final class WordEncoder {
-    /** Up to this many bytes, a linear scan per merge is faster than a heap. */
-    private static final int MAX_SHORT_WORD_BYTES = 96;
-
     private final BpeTables tables;
-    private final MergeTable merges;
+    private final WordSplit split;
+    private final boolean prefixesWords;
+    private final boolean ignoreMerges;
     private final WordCache cache = new WordCache();
-    private final HeapBpeMerger longWord;
-    private final int[] ids = new int[MAX_SHORT_WORD_BYTES];
-    /** The rank of the pair at positions i and i + 1. */
-    private final int[] ranks = new int[MAX_SHORT_WORD_BYTES];
+    private final LongWordCache longCache = new LongWordCache();
+    private final ScanBpeMerger shortPieces;
+    private final HeapBpeMerger longPieces;
 
     private byte[] mappedWord = new byte[64];
 
-    WordEncoder(BpeTables tables) {
+    WordEncoder(BpeTables tables, BpeEncoder.Options options) {
         this.tables = tables;
-        merges = tables.merges();
-        longWord = new HeapBpeMerger(merges);
+        split = options.split();
+        prefixesWords = options.prefixSpace() == BpeEncoder.PrefixSpace.BEFORE_WORD;
+        ignoreMerges = options.ignoreMerges();
+        shortPieces = new ScanBpeMerger(tables.alphabet(), tables.merges());
+        longPieces = new HeapBpeMerger(tables.alphabet(), tables.merges());
     }
 
-    /** Appends the token IDs of the non-empty word {@code text[from, to)}. */
-    void encode(byte[] text, int from, int to, IntArrayList out) {
-        if (to - from == 1) {
-            out.addInt(tables.byteIds()[text[from] & 0xFF]);
-            return;
+    /** Appends the token IDs of the non-empty text {@code text[from, to)}. */
+    void encode(byte[] text, int from, int to, IdBuffer out) {
+        int start = from;
+        for (int block = from; block < to; block += Math.min(Segmenter.BLOCK, to - block)) {
+            long cuts = tables.segmenter().cuts(text, block, to);
+            if (start == block) {
+                cuts &= ~1L;
+            }
+            start = segments(
+                    text, start, block, to - block > Segmenter.BLOCK ? cuts : cuts | (1L << (to - block)), out);
         }
-        boolean cacheable = to - from <= WordCache.MAX_WORD_BYTES;
-        if (cacheable && cache.find(text, from, to, out)) {
-            return;
+    }
+
+    /** The size of the caches in bytes. */
+    long cacheBytes() {
+        return cache.bytes() + longCache.bytes();
+    }
+
+    /** Encodes the segments that end at the cuts of a block, and returns the start of the next segment. */
+    private int segments(byte[] text, int from, int block, long cuts, IdBuffer out) {
+        int start = from;
+        for (long rest = cuts; rest != 0; rest &= rest - 1) {
+            int end = block + Long.numberOfTrailingZeros(rest);
+            if (!cache.find(text, start, end, WordCache.SEGMENT, out)) {
+                newSegment(text, start, end, out);
+            }
+            start = end;
         }
-        int firstIdIndex = out.size();
-        int wholeWordId = tables.ignoreMerges() ? wholeWordId(text, from, to) : Vocabulary.NONE;
+        return start;
+    }
+
+    private void newSegment(byte[] text, int from, int to, IdBuffer out) {
+        int first = out.size();
+        for (int at = from; at < to; ) {
+            int end = split.end(text, at, to);
+            if (prefixesWords && text[at] != ' ') {
+                word(Utf8.withPrefix(' ', text, at, end), 0, end - at + 1, false, out);
+            } else {
+                word(text, at, end, end - at == to - from, out);
+            }
+            at = end;
+        }
+        cache.store(text, from, to, WordCache.SEGMENT, out, first);
+    }
+
+    /** @param isSegment whether the word is a whole segment, which the caller caches */
+    private void word(byte[] text, int from, int to, boolean isSegment, IdBuffer out) {
+        int wholeWordId = ignoreMerges ? wholeWordId(text, from, to) : Vocabulary.NONE;
         if (wholeWordId >= 0) {
-            out.addInt(wholeWordId);
-        } else if (to - from <= MAX_SHORT_WORD_BYTES) {
-            merge(text, from, to - from, out);
-        } else {
-            longWord.encode(text, from, to, tables.byteIds(), out);
+            out.add(wholeWordId);
+            return;
         }
-        if (cacheable) {
-            cache.store(out, firstIdIndex);
+        int start = from;
+        for (int block = from + 1; block < to; block += Math.min(Junctions.BLOCK, to - block)) {
+            for (long cuts = tables.junctions().cuts(text, block, to); cuts != 0; cuts &= cuts - 1) {
+                int end = block + Long.numberOfTrailingZeros(cuts);
+                piece(text, start, end, out);
+                start = end;
+            }
+        }
+        if (isSegment && start == from && to - from <= WordCache.MAX_BYTES) {
+            shortPieces.encode(text, from, to, out);
+        } else {
+            piece(text, start, to, out);
         }
     }
 
-    /** The ID of the token that equals the whole word, or {@link Vocabulary#NONE}. */
+    private void piece(byte[] text, int from, int to, IdBuffer out) {
+        if (!cache.find(text, from, to, WordCache.PIECE, out)) {
+            newPiece(text, from, to, out);
+        }
+    }
+
+    private void newPiece(byte[] text, int from, int to, IdBuffer out) {
+        int length = to - from;
+        boolean isLong = length > WordCache.MAX_BYTES && length <= LongWordCache.MAX_BYTES;
+        if (isLong && longCache.find(text, from, to, out)) {
+            return;
+        }
+        int first = out.size();
+        if (length <= ScanBpeMerger.MAX_BYTES) {
+            shortPieces.encode(text, from, to, out);
+        } else {
+            longPieces.encode(text, from, to, out);
+        }
+        if (isLong) {
+            longCache.store(text, from, to, out, first);
+        } else {
+            cache.store(text, from, to, WordCache.PIECE, out, first);
+        }
+    }
+
+    /** The ID of the byte-level token that equals the whole word, or {@link Vocabulary#NONE}. */
     private int wholeWordId(byte[] text, int from, int to) {
+        if (to - from > tables.vocabulary().longestToken()) {
+            return Vocabulary.NONE;
+        }
         if (mappedWord.length < 2 * (to - from)) {
             mappedWord = new byte[4 * (to - from)];
         }
@@ -60,43 +131,5 @@ final class WordEncoder {
             end = Utf8.put(ByteAlphabet.character(text[i]), mappedWord, end);
         }
         return tables.vocabulary().id(mappedWord, 0, end);
-    }
-
-    private void merge(byte[] text, int from, int length, IntArrayList out) {
-        for (int i = 0; i < length; i++) {
-            ids[i] = tables.byteIds()[text[from + i] & 0xFF];
-        }
-        for (int i = 1; i < length; i++) {
-            ranks[i - 1] = merges.rank(text[from + i - 1], text[from + i]);
-        }
-        int count = length;
-        for (int position = bestPair(count); position >= 0; position = bestPair(count)) {
-            ids[position] = merges.mergedTokenId(ranks[position]);
-            System.arraycopy(ids, position + 2, ids, position + 1, count - position - 2);
-            System.arraycopy(ranks, position + 1, ranks, position, count - position - 2);
-            count--;
-            if (position > 0) {
-                ranks[position - 1] = merges.rank(ids[position - 1], ids[position]);
-            }
-            if (position + 1 < count) {
-                ranks[position] = merges.rank(ids[position], ids[position + 1]);
-            }
-        }
-        for (int i = 0; i < count; i++) {
-            out.addInt(ids[i]);
-        }
-    }
-
-    /** The position of the leftmost lowest-ranked pair, or -1 if no pair can be merged. */
-    private int bestPair(int count) {
-        int position = -1;
-        int best = MergeTable.NONE;
-        for (int i = 0; i < count - 1; i++) {
-            if (ranks[i] < best) {
-                best = ranks[i];
-                position = i;
-            }
-        }
-        return position;
     }
 }

@@ -1,5 +1,5 @@
 /**
- * Byte-level BPE encoding and decoding that matches Hugging Face tokenizers. This package reads no tokenizer files.
- * {@code text.tokens} decides which tokenizers it is used for.
+ * Byte-level and SentencePiece-like BPE encoding and decoding that matches Hugging Face tokenizers. This package reads
+ * no tokenizer files. {@code text.tokens} decides which tokenizers it is used for.
  */
 package org.steelworks.text.bpe;

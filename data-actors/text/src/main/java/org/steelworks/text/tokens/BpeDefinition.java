@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.TreeMap;
 import org.steelworks.text.bpe.MergeList;
-import org.steelworks.text.bpe.WordSplit;
+import org.steelworks.text.bpe.SplitPatterns;
 
 /**
  * Builds the {@code tokenizer.json} definition of a byte-level BPE tokenizer from {@code vocab.json},
@@ -61,7 +61,7 @@ public final class BpeDefinition {
     private static void qwenSplit(ObjectNode node, boolean prefixSpace) {
         ArrayNode steps = node.put("type", "Sequence").putArray("pretokenizers");
         ObjectNode split = steps.addObject().put("type", "Split");
-        split.putObject("pattern").put("Regex", WordSplit.QWEN2.pattern());
+        split.putObject("pattern").put("Regex", SplitPatterns.QWEN2);
         split.put("behavior", "Isolated").put("invert", false);
         byteLevel(steps.addObject(), prefixSpace, true, false);
     }

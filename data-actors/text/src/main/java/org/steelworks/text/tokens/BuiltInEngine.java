@@ -1,8 +1,9 @@
 package org.steelworks.text.tokens;
 
 import org.steelworks.text.bpe.BpeEncoder;
+import org.steelworks.text.bpe.IdBuffer;
 
-/** The {@link TokenEngine} that uses the built-in byte-level BPE encoder. */
+/** The {@link TokenEngine} that uses the built-in BPE encoder. */
 final class BuiltInEngine implements TokenEngine {
     private final String name;
     private volatile BpeEncoder encoder;
@@ -15,6 +16,11 @@ final class BuiltInEngine implements TokenEngine {
     @Override
     public int[] encode(String text) {
         return requireOpen().encode(text);
+    }
+
+    @Override
+    public void encode(byte[] utf8, int from, int to, IdBuffer ids) {
+        requireOpen().encode(utf8, from, to, ids);
     }
 
     @Override

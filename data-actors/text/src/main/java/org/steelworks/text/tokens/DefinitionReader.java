@@ -108,12 +108,13 @@ final class DefinitionReader {
                 merges.add(json.getText());
                 continue;
             }
-            JsonNode pair = tree(json);
-            if (pair.size() != 2 || !pair.path(0).isTextual() || !pair.path(1).isTextual()) {
+            String left = json.isExpectedStartArrayToken() ? json.nextTextValue() : null;
+            String right = left == null ? null : json.nextTextValue();
+            if (left == null || right == null || json.nextToken() != JsonToken.END_ARRAY) {
                 throw folder.invalid(
                         TokenizerFolder.TOKENIZER_JSON, "merge " + (merges.size() + 1) + " is not a pair of tokens");
             }
-            merges.add(pair.path(0).textValue(), pair.path(1).textValue());
+            merges.add(left, right);
         }
         merges.trim();
     }

@@ -1,5 +1,7 @@
 package org.steelworks.text.tokens;
 
+import static org.steelworks.text.tokens.UnsupportedDefinition.check;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -9,10 +11,9 @@ import java.util.Map;
 import java.util.Set;
 import org.steelworks.text.bpe.AddedToken;
 import org.steelworks.text.bpe.BpeEncoder;
-import org.steelworks.text.bpe.BpeEncoder.PrefixSpace;
+import org.steelworks.text.bpe.BpeEncoder.Spelling;
 import org.steelworks.text.bpe.MergeList;
 import org.steelworks.text.bpe.Vocabulary;
-import org.steelworks.text.bpe.WordSplit;
 
 /**
  * Selects a tokenizer's engine from its definition alone. The built-in encoder is used only if it reproduces every
@@ -33,18 +34,11 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
     /** Hugging Face's library. */
     record Library(String reason) implements Decision {}
 
-    /** Thrown for a component that the built-in encoder does not support. */
-    private static final class Unsupported extends RuntimeException {
-        Unsupported(String reason) {
-            super(reason, null, false, false);
-        }
-    }
-
     /** @param definition the content of {@code tokenizer.json}. The model's vocabulary and merges may be empty */
     static Decision decide(JsonNode definition, Vocabulary vocabulary, MergeList merges) {
         try {
             return new EngineRule(definition, vocabulary, merges).builtIn();
-        } catch (Unsupported e) {
+        } catch (UnsupportedDefinition e) {
             return new Library("ids come from Hugging Face's library: " + e.getMessage());
         }
     }
@@ -53,34 +47,19 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
         check(definition.path("version").asText("1.0").equals("1.0"), "its version is not 1.0");
         checkModel(definition.path("model"));
         checkTokens();
-        check(isByteLevel(definition.path("decoder")), "its decoder is not ByteLevel");
         checkPostProcessor(definition.path("post_processor"));
-        boolean usesNfc = usesNfc(definition.path("normalizer"));
-        JsonNode split = definition.path("pre_tokenizer");
-        boolean sequence = split.path("type").asText().equals("Sequence");
-        JsonNode byteLevel = sequence ? split.path("pretokenizers").path(1) : split;
-        check(isByteLevel(byteLevel), "its pre_tokenizer does not end with ByteLevel");
-        boolean useRegex = byteLevel.path("use_regex").asBoolean(true);
-        check(useRegex != sequence, "its pre_tokenizer splits with none or two patterns");
-        WordSplit words = sequence ? split(split.path("pretokenizers")) : WordSplit.GPT2;
-        PrefixSpace prefix = !byteLevel.path("add_prefix_space").asBoolean()
-                ? PrefixSpace.NOWHERE
-                : sequence ? PrefixSpace.BEFORE_WORD : PrefixSpace.BEFORE_TEXT;
-        boolean ignoreMerges = definition.path("model").path("ignore_merges").asBoolean(false);
-        return new BuiltIn(
-                new BpeEncoder.Options(usesNfc, words, prefix, ignoreMerges),
-                added(),
-                "ids come from our encoder for byte-level BPE, with the split of " + words);
-    }
-
-    private static void check(boolean supported, String reason) {
-        if (!supported) {
-            throw new Unsupported(reason);
-        }
+        BpeEncoder.Options steps = EncoderSteps.of(definition);
+        check(steps.spelling().isComplete(vocabulary), "its vocabulary does not hold all bytes");
+        check(steps.spelling().supports(merges), "it merges byte tokens");
+        String kind = steps.spelling() == Spelling.BYTES
+                ? "byte-level BPE, with the split of " + steps.split()
+                : "SentencePiece-like BPE with byte fallback";
+        return new BuiltIn(steps, added(), "ids come from our encoder for " + kind);
     }
 
     private void checkModel(JsonNode model) {
-        String type = model.path("type").asText("of no type");
+        // Older files omit the type. The library reads them as BPE if they have merges.
+        String type = model.path("type").asText(!model.has("type") && model.has("merges") ? "BPE" : "of no type");
         check(type.equals("BPE"), "its model is " + type + ", not BPE");
         check(model.path("dropout").asDouble(0) == 0, "its model drops merges at random");
         for (String affix : List.of("continuing_subword_prefix", "end_of_word_suffix")) {
@@ -95,17 +74,14 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
         BitSet ids = new BitSet();
         for (int index = 0; index < vocabulary.size(); index++) {
             int id = vocabulary.idOf(index);
-            check(id >= 0 && id < BpeEncoder.MAX_IDS, "a token has the id " + id);
-            check(!ids.get(id), "two tokens have the id " + id);
+            if (id < 0 || id >= BpeEncoder.MAX_IDS) {
+                throw new UnsupportedDefinition("a token has the id " + id);
+            }
+            if (ids.get(id)) {
+                throw new UnsupportedDefinition("two tokens have the id " + id);
+            }
             ids.set(id);
         }
-        check(BpeEncoder.coversAllBytes(vocabulary), "its vocabulary does not hold all bytes");
-    }
-
-    private static boolean isByteLevel(JsonNode step) {
-        return step.path("type").asText().equals("ByteLevel")
-                && step.path("add_prefix_space").isBoolean()
-                && step.path("trim_offsets").isBoolean();
     }
 
     /**
@@ -129,33 +105,6 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
             }
             check(texts == 1, "its post_processor repeats or leaves out the text");
         }
-    }
-
-    private static boolean usesNfc(JsonNode normalizer) {
-        if (normalizer.isMissingNode() || normalizer.isNull()) {
-            return false;
-        }
-        String type = normalizer.path("type").asText();
-        check(type.equals("NFC"), "its normalizer is " + type);
-        return true;
-    }
-
-    private static WordSplit split(JsonNode steps) {
-        JsonNode split = steps.path(0);
-        check(
-                steps.size() == 2
-                        && split.path("type").asText().equals("Split")
-                        && split.path("behavior").asText().equals("Isolated")
-                        && split.path("invert").isBoolean()
-                        && !split.path("invert").booleanValue(),
-                "its pre_tokenizer is not one Split and ByteLevel");
-        String pattern = split.path("pattern").path("Regex").asText();
-        for (WordSplit candidate : WordSplit.values()) {
-            if (candidate.pattern().equals(pattern)) {
-                return candidate;
-            }
-        }
-        throw new Unsupported("it splits with a pattern of its own");
     }
 
     /** Reads the added tokens, and checks that the library would assign the same IDs as the file declares. */

@@ -2,6 +2,9 @@ package org.steelworks.text.bpe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
+import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -9,8 +12,13 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class BpeEncoderTest {
-    private static final BpeEncoder.Options OPTIONS =
-            new BpeEncoder.Options(true, WordSplit.QWEN2, BpeEncoder.PrefixSpace.NOWHERE, false);
+    private static final BpeEncoder.Options OPTIONS = new BpeEncoder.Options(
+            BpeEncoder.Spelling.BYTES,
+            BpeEncoder.Normalizer.NFC,
+            WordSplit.QWEN2,
+            BpeEncoder.PrefixSpace.NOWHERE,
+            false,
+            false);
 
     private final Vocabulary vocabulary = new Vocabulary();
     private final MergeList merges = new MergeList();
@@ -116,6 +124,59 @@ class BpeEncoderTest {
         assertThat(encoder.encode("<".repeat(million))).hasSize(million);
         assertThat(encoder.encode("1".repeat(million))).hasSize(million);
         assertThat(encoder.encode("e" + "\u0301\u0323".repeat(million / 4))).hasSize(million + 1);
+    }
+
+    /** Merging the whole word at once would allocate 28 bytes for each of its bytes. */
+    @Test
+    void aLongWordNeedsNoMemoryBesidesItsIds() {
+        String run = "a";
+        for (int i = 0; i < 8; i++) {
+            merge(run, run);
+            run += run;
+        }
+        BpeEncoder encoder = encoder();
+        byte[] word = "a".repeat(4 << 20).getBytes(StandardCharsets.UTF_8);
+        IdBuffer ids = new IdBuffer();
+        encoder.encode("warm up");
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+        long before = threads.getCurrentThreadAllocatedBytes();
+        encoder.encode(word, 0, word.length, ids);
+
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(1 << 20);
+        assertThat(ids.toArray()).hasSize(word.length / 256).containsOnly(vocabulary.id(run));
+    }
+
+    /**
+     * No word repeats within a pass, so both caches fill up and evict. The second pass finds what they kept. Only "ab"
+     * merges, so a replacement gives the expected IDs. The other merges only keep the words in one piece.
+     */
+    @Test
+    void theCachesAreBoundedAndChangeNoResult() {
+        merge("a", "b");
+        String letters = "abcdefghijklmnop";
+        for (char left : (" " + letters).replace(' ', 'Ġ').toCharArray()) {
+            for (char right : letters.toCharArray()) {
+                vocabulary.put(
+                        "z" + left, vocabulary.id("z" + left) < 0 ? vocabulary.size() : vocabulary.id("z" + left));
+                merge("z" + left, String.valueOf(right));
+            }
+        }
+        BpeEncoder encoder = encoder();
+        assertThat(encoder.encode("ab")).containsExactly(256);
+        assertThat(encoder.cacheBytes()).isLessThan(1 << 17);
+        StringBuilder text = new StringBuilder();
+        for (int word = 0; word < 600_000; word++) {
+            text.append(' ').append(word % 10 == 0 ? "abc".repeat(1 + word % 13) : "");
+            for (int rest = word; rest > 0; rest /= letters.length()) {
+                text.append(letters.charAt(rest % letters.length()));
+            }
+        }
+        int[] expected = text.toString().replace("ab", "\u0100").chars().toArray();
+
+        assertThat(Arrays.mismatch(encoder.encode(text.toString()), expected)).isEqualTo(-1);
+        assertThat(Arrays.mismatch(encoder.encode(text.toString()), expected)).isEqualTo(-1);
+        assertThat(encoder.cacheBytes()).isBetween(8L << 20, 10L << 20);
     }
 
     @Test

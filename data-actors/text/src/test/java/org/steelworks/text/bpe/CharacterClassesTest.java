@@ -11,8 +11,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.steelworks.text.tokens.HostileTexts;
+import org.steelworks.text.tokens.TestTokenizerDefinitions;
 
 /** Compares the class table and the split patterns with Hugging Face tokenizers across the Unicode range. */
 class CharacterClassesTest {
@@ -35,29 +37,62 @@ class CharacterClassesTest {
         }
     }
 
-    /** GPT-2's pattern keeps a run as one word only if the library puts all its characters in the same class. */
+    /**
+     * Each class has a pattern and a first character with which a run stays one word only if the library puts all its
+     * characters in that class. Capitals and small letters need a second check, which
+     * {@link #shouldTellTheCaseOfLettersLikeHuggingFace} makes.
+     */
     @Test
     void shouldClassifyCodePointsLikeHuggingFace() throws IOException {
-        try (ReferencePreTokenizer library = new ReferencePreTokenizer(WordSplit.GPT2, false)) {
-            for (int kind = CharacterClasses.OTHER; kind <= CharacterClasses.SPACE; kind++) {
-                StringBuilder run = new StringBuilder();
-                int count = 0;
-                for (int codePoint = 0; codePoint <= Character.MAX_CODE_POINT; codePoint++) {
-                    if (!isSurrogate(codePoint) && codePoint != '\'' && CharacterClasses.of(codePoint) == kind) {
-                        run.appendCodePoint(codePoint);
-                        count++;
-                    }
-                    if (count == CHUNK || codePoint == Character.MAX_CODE_POINT) {
-                        long[] words = library.wordIds(run.toString(), bytes -> {});
-                        assertThat(words)
-                                .as("class %d up to U+%X", kind, codePoint)
-                                .containsOnly(0);
-                        run.setLength(0);
-                        count = 0;
-                    }
-                }
+        checkRuns(WordSplit.GPT2, "a", CharacterClasses.LETTER);
+        checkRuns(WordSplit.GPT2, "1", CharacterClasses.NUMBER);
+        checkRuns(WordSplit.GPT2, "\t", CharacterClasses.SPACE);
+        checkRuns(WordSplit.GPT2, "!", CharacterClasses.MARK);
+        checkRuns(WordSplit.QWEN35, "a", CharacterClasses.MARK);
+        checkRuns(WordSplit.QWEN35, "!!", CharacterClasses.OTHER);
+    }
+
+    private static void checkRuns(WordSplit split, String first, int classes) throws IOException {
+        try (ReferencePreTokenizer library = new ReferencePreTokenizer(split, false)) {
+            for (String run : textsOf(classes, character -> character)) {
+                assertThat(library.wordIds(first + run, bytes -> {}))
+                        .as("classes %d from U+%X", classes, run.codePointAt(0))
+                        .containsOnly(0);
             }
         }
+    }
+
+    /** Between a small letter and a capital, each of the three kinds of letters gives other words. */
+    @Test
+    void shouldTellTheCaseOfLettersLikeHuggingFace() throws IOException {
+        checkWords(
+                WordSplit.TEKKEN,
+                textsOf(CharacterClasses.LETTER | CharacterClasses.MARK, c -> " a" + c + " " + c + "Aa"));
+    }
+
+    /** The Digits step uses the Unicode tables of Rust, and not those of the regular expressions. */
+    @Test
+    void shouldFindDigitsLikeHuggingFace() throws IOException {
+        checkRuns(WordSplit.SMOLLM, "a", CharacterClasses.LETTER);
+        checkRuns(WordSplit.SMOLLM, "!", CharacterClasses.OTHER | CharacterClasses.MARK);
+        checkWords(WordSplit.SMOLLM, textsOf(CharacterClasses.NUMBER, c -> " " + c + c));
+    }
+
+    /** Texts that together hold every code point of these classes, each in its context. */
+    private static List<String> textsOf(int classes, UnaryOperator<String> context) {
+        List<String> texts = new ArrayList<>();
+        StringBuilder text = new StringBuilder();
+        for (int codePoint = 0; codePoint <= Character.MAX_CODE_POINT; codePoint++) {
+            if (!isSurrogate(codePoint) && (CharacterClasses.of(codePoint) & classes) != 0) {
+                if (text.length() > CHUNK) {
+                    texts.add(text.toString());
+                    text.setLength(0);
+                }
+                text.append(context.apply(Character.toString(codePoint)));
+            }
+        }
+        texts.add(text.toString());
+        return texts;
     }
 
     /** Places each character before, after and between others, and in case-insensitive contractions. */
@@ -80,20 +115,34 @@ class CharacterClassesTest {
             }
         }
         texts.add(text.toString());
-        for (WordSplit split : WordSplit.values()) {
+        for (WordSplit split : TestTokenizerDefinitions.SPLITS) {
             checkWords(split, texts);
         }
     }
 
     @Test
     void shouldPreTokenizeRandomTextLikeHuggingFace() throws IOException {
-        for (WordSplit split : WordSplit.values()) {
-            HostileTexts texts = new HostileTexts(7, List.of());
+        for (WordSplit split : TestTokenizerDefinitions.SPLITS) {
+            HostileTexts texts = new HostileTexts(7, List.of("camelCase", "HTTPServer", "A中B", "!\n/"));
             List<String> all = new ArrayList<>();
-            for (int i = 0; i < 2000; i++) {
+            for (int i = 0; i < 1000; i++) {
                 all.add(texts.next());
             }
             checkWords(split, all);
+        }
+    }
+
+    /** Covers every order of the kinds of characters that the patterns distinguish, up to a length of four. */
+    @Test
+    void shouldPreTokenizeAllShortTextsLikeHuggingFace() throws IOException {
+        List<String> texts = new ArrayList<>(List.of(""));
+        for (int i = 0; texts.get(i).length() < 4; i++) {
+            for (char next : "sA中\u03011'/ \t\n".toCharArray()) {
+                texts.add(texts.get(i) + next);
+            }
+        }
+        for (WordSplit split : TestTokenizerDefinitions.SPLITS) {
+            checkWords(split, texts);
         }
     }
 
@@ -190,20 +239,34 @@ class CharacterClassesTest {
 
     private static String table() {
         StringBuilder table = new StringBuilder(
-                "# Class, first and last code point: L letter, N number, S white space (Unicode 16); C may change in\n"
-                        + "# composition (Unicode 9). Kept up to date by CharacterClassesTest.\n");
-        ranges(table, 'L', c -> UCharacter.isLetter(c));
-        ranges(table, 'N', CharacterClassesTest::isNumber);
+                "# Class, first and last code point: U upper or title case, L lower case, O other letter, M mark,\n"
+                        + "# N number, S white space (Unicode 16); C may change in composition (Unicode 9).\n"
+                        + "# Kept up to date by CharacterClassesTest.\n");
+        ranges(table, 'U', c -> hasType(c, UCharacter.UPPERCASE_LETTER, UCharacter.TITLECASE_LETTER));
+        ranges(table, 'L', c -> hasType(c, UCharacter.LOWERCASE_LETTER));
+        ranges(table, 'O', c -> hasType(c, UCharacter.MODIFIER_LETTER, UCharacter.OTHER_LETTER));
+        ranges(
+                table,
+                'M',
+                c -> hasType(
+                        c, UCharacter.NON_SPACING_MARK, UCharacter.COMBINING_SPACING_MARK, UCharacter.ENCLOSING_MARK));
+        ranges(
+                table,
+                'N',
+                c -> hasType(c, UCharacter.DECIMAL_DIGIT_NUMBER, UCharacter.LETTER_NUMBER, UCharacter.OTHER_NUMBER));
         ranges(table, 'S', UCharacter::isUWhiteSpace);
         ranges(table, 'C', CharacterClassesTest::mayChangeInNfc);
         return table.toString();
     }
 
-    private static boolean isNumber(int codePoint) {
-        int type = UCharacter.getType(codePoint);
-        return type == UCharacter.DECIMAL_DIGIT_NUMBER
-                || type == UCharacter.LETTER_NUMBER
-                || type == UCharacter.OTHER_NUMBER;
+    private static boolean hasType(int codePoint, int... types) {
+        int actual = UCharacter.getType(codePoint);
+        for (int type : types) {
+            if (type == actual) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static boolean mayChangeInNfc(int codePoint) {

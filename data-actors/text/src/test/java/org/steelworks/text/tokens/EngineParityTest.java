@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
@@ -14,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.text.Goldens;
+import org.steelworks.text.bpe.IdBuffer;
 import org.steelworks.text.bpe.WordSplit;
 
 /**
@@ -25,6 +30,20 @@ class EngineParityTest {
     private static final int TEXTS = 1500;
     private static final long SEED = Long.getLong("steel.seed", 20_240_917);
 
+    private static final List<String> SNIPPETS = List.of(
+            "hello",
+            "camelCase",
+            "HTTPServer",
+            "ǅx",
+            "A中B",
+            "!\n/",
+            "x  12345",
+            "\n    y",
+            "▁",
+            " ▁a",
+            "> </",
+            "<0x41>");
+
     @RegisterExtension
     static final TestExecutionExceptionHandler REPORT_SEED = (test, failure) -> {
         throw new AssertionError("with -Dsteel.seed=" + SEED + ": " + failure.getMessage(), failure);
@@ -33,11 +52,107 @@ class EngineParityTest {
     @TempDir
     private Path folder;
 
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    void matchesForEveryPreTokenizerRegex(WordSplit split) throws IOException {
+        ObjectNode definition = withRandomMerges(TestTokenizerDefinitions.tiny(split));
+        ((ObjectNode) definition.path("model")).put("ignore_merges", split == WordSplit.TEKKEN);
+        assertParityOnRandomTexts(definition, SNIPPETS);
+    }
+
+    /** Granite, OLMo and Phi-4 state their split in this way. */
+    @ParameterizedTest
+    @EnumSource(names = {"LLAMA3", "GPT4O"})
+    void matchesForASplitThatKeepsOnlyItsMatches(WordSplit split) throws IOException {
+        ObjectNode definition = withRandomMerges(TestTokenizerDefinitions.tiny(split));
+        ((ObjectNode) definition.at("/pre_tokenizer/pretokenizers/0"))
+                .put("behavior", "Removed")
+                .put("invert", true);
+        assertParityOnRandomTexts(definition, SNIPPETS, TEXTS / 5);
+    }
+
     @Test
-    void matchesForEveryPreTokenizerRegex() throws IOException {
-        for (WordSplit split : WordSplit.values()) {
-            assertParityOnRandomTexts(TestTokenizerDefinitions.tiny(split), List.of("hello", "hehell", "lll"));
+    void matchesForAModelWithoutAType() throws IOException {
+        ObjectNode definition = TestTokenizerDefinitions.tiny(WordSplit.GPT2);
+        ((ObjectNode) definition.path("model")).remove("type");
+        assertParityOnRandomTexts(definition, SNIPPETS, TEXTS / 5);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void matchesForEveryFormOfSentencePiece(SentencePieceForm form) throws IOException {
+        assertParityOnRandomTexts(withRandomMerges(form.definition()), SNIPPETS);
+    }
+
+    @Test
+    void matchesForSentencePieceOnEveryCodePoint() throws IOException {
+        List<String> texts = new ArrayList<>();
+        StringBuilder text = new StringBuilder();
+        for (int codePoint = 0; codePoint <= Character.MAX_CODE_POINT; codePoint++) {
+            text.appendCodePoint(Character.getType(codePoint) == Character.SURROGATE ? ' ' : codePoint);
+            if (codePoint % 4096 == 4095) {
+                texts.add(text.toString());
+                text.setLength(0);
+            }
         }
+        ObjectNode definition = withRandomMerges(SentencePieceForm.GEMMA.definition());
+        try (Tokenizer builtIn = openBuiltIn(definition);
+                HuggingFaceEngine library = library(definition)) {
+            for (String block : texts) {
+                assertThat(builtIn.encode(block)).isEqualTo(library.encode(block));
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"GEMMA", "LLAMA2", "METASPACE_FIRST"})
+    void matchesWhenAddedTokensAreText(SentencePieceForm form) throws IOException {
+        ObjectNode definition = withRandomMerges(form.definition());
+        ObjectNode withoutAddedTokens = definition.deepCopy();
+        withoutAddedTokens.putArray("added_tokens");
+        HostileTexts texts = new HostileTexts(SEED, List.of("<|im_end|>"));
+        try (Tokenizer builtIn = openBuiltIn(definition);
+                HuggingFaceEngine library = library(withoutAddedTokens)) {
+            for (int i = 0; i < TEXTS / 5; i++) {
+                String text = texts.next();
+                assertThat(builtIn.encodeLiterally(text))
+                        .as(() -> escaped(text))
+                        .isEqualTo(library.encode(text));
+            }
+        }
+    }
+
+    /** Words of several windows, in which nearly all neighbors can merge. In SentencePiece, "𝒜" falls back to bytes. */
+    @Test
+    void matchesOnWordsOfManyWindows() throws IOException {
+        Random random = new Random(SEED);
+        for (String letters : List.of("ab", "a中é", "中文字")) {
+            String sample = randomWord(letters, 4000, random);
+            List<String> words = List.of(
+                    randomWord(letters, 30_000, random),
+                    randomWord(letters.repeat(300) + "𝒜", 30_000, random),
+                    letters.repeat(5000));
+            assertParity(RandomMerges.ofBytes(TestTokenizerDefinitions.tiny(), sample, 200, random), words);
+            assertParity(RandomMerges.ofCharacters(SentencePieceForm.GEMMA.definition(), sample, 200, random), words);
+        }
+    }
+
+    /** Each pair outranks the one before it, so the last character of a word decides how its first ones merge. */
+    @Test
+    void matchesWhenTheEndOfAWordDecidesItsStart() throws IOException {
+        ObjectNode definition = SentencePieceForm.GEMMA.definition();
+        ObjectNode vocabulary = (ObjectNode) definition.at("/model/vocab");
+        StringBuilder word = new StringBuilder();
+        for (char character = '\u5000'; character < '\u6800'; character++) {
+            vocabulary.put(String.valueOf(character), vocabulary.size());
+            word.append(character);
+        }
+        for (int at = word.length() - 2; at >= 0; at--) {
+            vocabulary.put(word.substring(at, at + 2), vocabulary.size());
+            ((ArrayNode) definition.at("/model/merges")).add(word.charAt(at) + " " + word.charAt(at + 1));
+        }
+        TestTokenizerDefinitions.renumberAddedTokens(definition);
+        assertParity(definition, List.of(word.toString(), word.substring(1), word.substring(0, 3001) + word));
     }
 
     @Test
@@ -77,7 +192,7 @@ class EngineParityTest {
         ObjectNode model = (ObjectNode) definition.path("model");
         model.put("ignore_merges", true);
         ((ObjectNode) model.path("vocab")).put("Ġlll", 259).put("eee", 260).put("ä¸Ń", 261);
-        renumber(definition, 262);
+        TestTokenizerDefinitions.renumberAddedTokens(definition);
         assertParityOnRandomTexts(definition, List.of(" lll", "eee", "中", "lll", "hell"));
     }
 
@@ -103,11 +218,14 @@ class EngineParityTest {
 
     @Test
     void matchesWithRandomAddedTokenFlags() throws IOException {
-        List<String> contents = List.of("<m>", "m", " ", "\n", "é", "e\u0301", "<m><m>", "words", "字", "  x");
+        List<String> contents = List.of("<m>", "m", " ", "\n", "é", "e\u0301", "<m><m>", "words", "字", "  x", "▁▁");
         Random random = new Random(SEED);
-        for (int round = 0; round < 20; round++) {
-            ObjectNode definition = TestTokenizerDefinitions.tiny(WordSplit.values()[round % 3]);
-            if (round % 4 == 0) {
+        for (int round = 0; round < 40; round++) {
+            ObjectNode definition = round < 20
+                    ? TestTokenizerDefinitions.tiny(
+                            TestTokenizerDefinitions.SPLITS.get(round % TestTokenizerDefinitions.SPLITS.size()))
+                    : SentencePieceForm.values()[round % SentencePieceForm.values().length].definition();
+            if (round < 20 && round % 4 == 0) {
                 definition.putNull("normalizer");
             }
             ArrayNode added = definition.putArray("added_tokens");
@@ -123,7 +241,7 @@ class EngineParityTest {
                     token.put("special", random.nextBoolean());
                 }
             }
-            renumber(definition, TinyTokenizer.HELL + 1);
+            TestTokenizerDefinitions.renumberAddedTokens(definition);
             assertParityOnRandomTexts(definition, contents, TEXTS / 5);
         }
     }
@@ -162,7 +280,9 @@ class EngineParityTest {
         for (ObjectNode definition : List.of(
                 TestTokenizerDefinitions.tiny(),
                 TestTokenizerDefinitions.pythia(),
-                TestTokenizerDefinitions.quickstart())) {
+                TestTokenizerDefinitions.quickstart(),
+                SentencePieceForm.GEMMA.definition(),
+                withRandomMerges(SentencePieceForm.LLAMA2.definition()))) {
             Random random = new Random(SEED);
             try (Tokenizer builtIn = openBuiltIn(definition);
                     HuggingFaceEngine library = library(definition)) {
@@ -180,18 +300,22 @@ class EngineParityTest {
         }
     }
 
-    /**
-     * Numbers the added tokens as the library does: with the vocabulary's ID if there is one, and otherwise
-     * consecutively from {@code first}.
-     */
-    private static void renumber(ObjectNode definition, int first) {
-        int next = Math.max(first, definition.at("/model/vocab").size());
-        for (var token : definition.path("added_tokens")) {
-            String content = token.path("content").asText();
-            int existingId =
-                    definition.path("model").path("vocab").path(content).asInt(-1);
-            ((ObjectNode) token).put("id", existingId >= 0 ? existingId : next++);
+    private static ObjectNode withRandomMerges(ObjectNode definition) {
+        HostileTexts texts = new HostileTexts(SEED + 1, SNIPPETS);
+        StringBuilder sample = new StringBuilder();
+        while (sample.length() < 8000) {
+            sample.append(texts.next());
         }
+        Random random = new Random(SEED);
+        return definition.at("/model/byte_fallback").booleanValue()
+                ? RandomMerges.ofCharacters(definition, sample.toString(), 800, random)
+                : RandomMerges.ofBytes(definition, sample.toString(), 800, random);
+    }
+
+    private static String randomWord(String letters, int length, Random random) {
+        int[] choices = letters.codePoints().toArray();
+        return new String(
+                random.ints(length, 0, choices.length).map(i -> choices[i]).toArray(), 0, length);
     }
 
     /** A tokenizer whose merges double "a" up to 64 characters, with merges that involve "b" ranked in between. */
@@ -246,8 +370,22 @@ class EngineParityTest {
     private static void assertParity(Tokenizer builtIn, HuggingFaceEngine library, String text) {
         int[] ids = builtIn.encode(text);
         assertThat(ids).as(() -> "ids of " + escaped(text)).isEqualTo(library.encode(text));
+        assertThat(encodeWithinArray(builtIn, text))
+                .as(() -> "bytes of " + escaped(text))
+                .isEqualTo(ids);
         assertThat(builtIn.decode(ids, false)).isEqualTo(library.decode(ids, false));
         assertThat(builtIn.decode(ids, true)).isEqualTo(library.decode(ids, true));
+    }
+
+    /** The bytes around the text would change its first and last words if they were read. */
+    private static int[] encodeWithinArray(Tokenizer tokenizer, String text) {
+        String after = text.length() % 2 == 0 ? "s\u0301 and more words" : "\u0301";
+        byte[] utf8 = ("a " + text + after).getBytes(StandardCharsets.UTF_8);
+        IdBuffer ids = new IdBuffer();
+        ids.add(7);
+        tokenizer.encode(utf8, 2, text.getBytes(StandardCharsets.UTF_8).length, ids);
+        assertThat(ids.array()[0]).isEqualTo(7);
+        return Arrays.copyOfRange(ids.array(), 1, ids.size());
     }
 
     private static String escaped(String text) {

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.text.bpe.BpeEncoder.Normalizer;
 import org.steelworks.text.bpe.BpeEncoder.PrefixSpace;
 import org.steelworks.text.bpe.WordSplit;
 
@@ -18,10 +19,10 @@ class EngineRuleTest {
 
     @Test
     void shouldSelectBuiltInEncoderForByteLevelBpe() throws IOException {
-        for (WordSplit split : WordSplit.values()) {
+        for (WordSplit split : TestTokenizerDefinitions.SPLITS) {
             EngineRule.BuiltIn decision = expectBuiltIn(TestTokenizerDefinitions.tiny(split), d -> {});
             assertThat(decision.steps().split()).isEqualTo(split);
-            assertThat(decision.steps().normalizeNfc()).isTrue();
+            assertThat(decision.steps().normalizer()).isEqualTo(Normalizer.NFC);
             assertThat(decision.steps().prefixSpace()).isEqualTo(PrefixSpace.NOWHERE);
             assertThat(decision.added()).hasSize(3);
             assertThat(decision.reason()).contains("our encoder").contains(split.toString());
@@ -53,7 +54,7 @@ class EngineRuleTest {
             ArrayNode merges = model(d).putArray("merges");
             merges.addArray().add("h").add("e");
         });
-        assertThat(plain.steps().normalizeNfc()).isFalse();
+        assertThat(plain.steps().normalizer()).isEqualTo(Normalizer.NONE);
         assertThat(plain.steps().split()).isEqualTo(WordSplit.GPT2);
         assertThat(plain.steps().prefixSpace()).isEqualTo(PrefixSpace.BEFORE_TEXT);
         assertThat(plain.steps().ignoreMerges()).isTrue();
@@ -66,7 +67,7 @@ class EngineRuleTest {
     @Test
     void shouldFallBackToHuggingFaceForUnsupportedDefinitions() throws IOException {
         assertThat(fallbackReason(d -> model(d).put("type", "Unigram"))).contains("model is Unigram");
-        assertThat(fallbackReason(d -> model(d).remove("type"))).contains("of no type");
+        assertThat(fallbackReason(d -> model(d).putNull("type"))).contains("of no type");
         assertThat(fallbackReason(d -> model(d).put("dropout", 0.1))).contains("at random");
         assertThat(fallbackReason(d -> model(d).put("continuing_subword_prefix", "##")))
                 .contains("continuing_subword_prefix");
@@ -91,14 +92,14 @@ class EngineRuleTest {
                         .putArray("single")))
                 .contains("leaves out");
         assertThat(fallbackReason(d -> d.putNull("pre_tokenizer"))).contains("ByteLevel");
-        assertThat(fallbackReason(d -> split(d).put("behavior", "Removed"))).contains("one Split");
-        assertThat(fallbackReason(d -> split(d).put("invert", true))).contains("one Split");
+        assertThat(fallbackReason(d -> split(d).put("behavior", "Removed"))).contains("does not isolate");
+        assertThat(fallbackReason(d -> split(d).put("invert", true))).contains("does not isolate");
         assertThat(fallbackReason(d -> split(d).putObject("pattern").put("String", " ")))
                 .contains("pattern of its own");
         assertThat(fallbackReason(d -> split(d).putObject("pattern").put("Regex", "\\p{L}+")))
                 .contains("pattern of its own");
         assertThat(fallbackReason(d -> ((ObjectNode) d.at("/pre_tokenizer/pretokenizers/1")).put("use_regex", true)))
-                .contains("two patterns");
+                .contains("sequence of its own");
         assertThat(fallbackReason(d -> firstAddedToken(d).put("id", 300)))
                 .contains("'<|endoftext|>'")
                 .contains("259");
@@ -106,6 +107,57 @@ class EngineRuleTest {
                 .contains("<|im_end|>");
         assertThat(fallbackReason(d -> firstAddedToken(d).remove("lstrip"))).contains("how it is found");
         assertThat(fallbackReason(d -> firstAddedToken(d).put("content", ""))).contains("no text");
+    }
+
+    @Test
+    void shouldFallBackToHuggingFaceForUnsupportedSequences() throws IOException {
+        ObjectNode digits = TestTokenizerDefinitions.tiny(WordSplit.SMOLLM);
+        assertThat(fallbackReason(digits, d -> split(d).put("individual_digits", false)))
+                .contains("step Digits");
+        assertThat(fallbackReason(
+                        digits, d -> at(d, "/pre_tokenizer/pretokenizers/1").put("add_prefix_space", true)))
+                .contains("between two patterns");
+        assertThat(fallbackReason(digits, d -> split(d).put("type", "Split")
+                        .put("behavior", "Removed")
+                        .put("invert", true)
+                        .putObject("pattern")
+                        .put("Regex", "\\p{N}")))
+                .contains("does not isolate");
+        assertThat(fallbackReason(d -> TestTokenizerDefinitions.byteLevel(d.putObject("pre_tokenizer"))
+                        .put("use_regex", false)))
+                .contains("no pattern");
+    }
+
+    @Test
+    void shouldFallBackToHuggingFaceForUnsupportedSentencePiece() throws IOException {
+        ObjectNode gemma = SentencePieceForm.GEMMA.definition();
+        assertThat(expectBuiltIn(gemma, d -> {}).reason()).contains("our encoder for SentencePiece-like BPE");
+        assertThat(fallbackReason(gemma, d -> model(d).put("byte_fallback", false)))
+                .contains("no byte_fallback");
+        assertThat(fallbackReason(gemma, d -> model(d).put("ignore_merges", true)))
+                .contains("ignore_merges");
+        assertThat(fallbackReason(gemma, d -> vocabulary(d).remove("<0xE4>"))).contains("all bytes");
+        assertThat(fallbackReason(gemma, d -> vocabulary(d).remove("▁"))).contains("all bytes");
+        assertThat(fallbackReason(gemma, d -> model(d).putArray("merges").add("a <0x0A>")))
+                .contains("merges byte tokens");
+        assertThat(fallbackReason(gemma, d -> at(d, "/normalizer").put("content", "_")))
+                .contains("normalizer is Replace");
+        assertThat(fallbackReason(gemma, d -> d.putNull("normalizer"))).contains("replaces spaces");
+        assertThat(fallbackReason(gemma, d -> at(d, "/pre_tokenizer/pattern").put("String", "▁")))
+                .contains("step Split");
+        ObjectNode mistral = SentencePieceForm.METASPACE_FIRST.definition();
+        assertThat(fallbackReason(mistral, d -> at(d, "/pre_tokenizer").remove("split")))
+                .contains("splits the text");
+        assertThat(fallbackReason(mistral, d -> at(d, "/pre_tokenizer").put("replacement", "_")))
+                .contains("replacement");
+        assertThat(fallbackReason(mistral, d -> at(d, "/pre_tokenizer").put("add_prefix_space", false)))
+                .contains("contradicts");
+        assertThat(fallbackReason(mistral, d -> at(d, "/decoder/decoders/3").put("stop", 1)))
+                .contains("decoder");
+    }
+
+    private static ObjectNode at(ObjectNode definition, String pointer) {
+        return (ObjectNode) definition.at(pointer);
     }
 
     private static ObjectNode model(ObjectNode definition) {
@@ -132,7 +184,11 @@ class EngineRuleTest {
     }
 
     private String fallbackReason(Consumer<ObjectNode> change) throws IOException {
-        ObjectNode definition = TestTokenizerDefinitions.tiny();
+        return fallbackReason(TestTokenizerDefinitions.tiny(), change);
+    }
+
+    private String fallbackReason(ObjectNode supported, Consumer<ObjectNode> change) throws IOException {
+        ObjectNode definition = supported.deepCopy();
         change.accept(definition);
         EngineRule.Decision decision = decide(TestTokenizerDefinitions.write(definition, folder.resolve("refused")));
         assertThat(decision).isInstanceOf(EngineRule.Library.class);

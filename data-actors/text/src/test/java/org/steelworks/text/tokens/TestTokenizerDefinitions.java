@@ -6,12 +6,19 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import org.steelworks.text.Goldens;
 import org.steelworks.text.bpe.WordSplit;
 
 /** Builds {@code tokenizer.json} definitions for tests. */
 public final class TestTokenizerDefinitions {
+    /** The splits of byte-level tokenizers. */
+    public static final List<WordSplit> SPLITS = Stream.of(WordSplit.values())
+            .filter(split -> split != WordSplit.NONE)
+            .toList();
+
     private TestTokenizerDefinitions() {}
 
     /** Returns {@link TinyTokenizer} with Qwen2's pre-tokenizer regex and NFC normalization. */
@@ -30,10 +37,14 @@ public final class TestTokenizerDefinitions {
         definition.putObject("normalizer").put("type", "NFC");
         ArrayNode steps =
                 definition.putObject("pre_tokenizer").put("type", "Sequence").putArray("pretokenizers");
-        ObjectNode splitStep = steps.addObject().put("type", "Split");
-        splitStep.putObject("pattern").put("Regex", split.pattern());
-        splitStep.put("behavior", "Isolated").put("invert", false);
-        byteLevel(steps.addObject()).put("use_regex", false);
+        if (split == WordSplit.SMOLLM) {
+            steps.addObject().put("type", "Digits").put("individual_digits", true);
+        } else {
+            ObjectNode splitStep = steps.addObject().put("type", "Split");
+            splitStep.putObject("pattern").put("Regex", split.patterns().get(0));
+            splitStep.put("behavior", "Isolated").put("invert", false);
+        }
+        byteLevel(steps.addObject()).put("use_regex", split == WordSplit.SMOLLM);
         byteLevel(definition.putObject("post_processor"));
         byteLevel(definition.putObject("decoder"));
         ObjectNode model = definition.putObject("model");
@@ -55,6 +66,18 @@ public final class TestTokenizerDefinitions {
         ObjectNode token = tokens.addObject().put("id", id).put("content", content);
         token.put("single_word", false).put("lstrip", false).put("rstrip", false);
         return token.put("normalized", false).put("special", true);
+    }
+
+    /** Numbers the added tokens as the library does: with the vocabulary's ID if there is one, or else consecutively. */
+    static void renumberAddedTokens(ObjectNode definition) {
+        int next = definition.at("/model/vocab").size();
+        for (var token : definition.path("added_tokens")) {
+            int existingId = definition
+                    .at("/model/vocab")
+                    .path(token.path("content").asText())
+                    .asInt(-1);
+            ((ObjectNode) token).put("id", existingId >= 0 ? existingId : next++);
+        }
     }
 
     /** The tokenizer of the quickstart. */

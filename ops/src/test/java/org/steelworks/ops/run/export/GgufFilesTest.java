@@ -29,7 +29,7 @@ import org.steelworks.data.finetune.example.TemplateRule;
 import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.testkit.TinyModel;
-import org.steelworks.text.bpe.WordSplit;
+import org.steelworks.text.bpe.SplitPatterns;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.ModelTemplate;
@@ -221,11 +221,11 @@ class GgufFilesTest {
         String digits = "{'type': 'Digits', 'individual_digits': true}";
         assertThat(name(tokenizerJson(BYTE_LEVEL))).isEqualTo("gpt-2");
         assertThat(name(tokenizerJson(digits + ", " + BYTE_LEVEL))).isEqualTo("smollm");
-        assertThat(name(regexSplitTokenizer(WordSplit.GPT2.pattern(), false))).isEqualTo("gpt-2");
-        assertThat(name(regexSplitTokenizer(WordSplit.QWEN2.pattern(), false))).isEqualTo("qwen2");
-        assertThat(name(regexSplitTokenizer(WordSplit.LLAMA3.pattern(), true))).isEqualTo("llama-bpe");
-        assertThat(name(regexSplitTokenizer(WordSplit.LLAMA3.pattern(), false))).isEqualTo("smaug-bpe");
-        assertThatThrownBy(() -> name(regexSplitTokenizer(WordSplit.QWEN2.pattern(), true)))
+        assertThat(name(regexSplitTokenizer(SplitPatterns.GPT2, false))).isEqualTo("gpt-2");
+        assertThat(name(regexSplitTokenizer(SplitPatterns.QWEN2, false))).isEqualTo("qwen2");
+        assertThat(name(regexSplitTokenizer(SplitPatterns.LLAMA3, true))).isEqualTo("llama-bpe");
+        assertThat(name(regexSplitTokenizer(SplitPatterns.LLAMA3, false))).isEqualTo("smaug-bpe");
+        assertThatThrownBy(() -> name(regexSplitTokenizer(SplitPatterns.QWEN2, true)))
                 .hasMessageContaining("ignore_merges true");
         assertThatThrownBy(() -> name(regexSplitTokenizer("\\w+", false)))
                 .hasMessageContaining("splits text by [\\w+]");
@@ -245,7 +245,7 @@ class GgufFilesTest {
 
         assertThat(name(regexSplitTokenizer(qwen35 + spaces, false))).isEqualTo("qwen35");
         assertThat(name(regexSplitTokenizer(lfm, true))).isEqualTo("lfm2");
-        assertThat(name(inverted(regexSplitTokenizer(WordSplit.LLAMA3.pattern(), false))))
+        assertThat(name(inverted(regexSplitTokenizer(SplitPatterns.LLAMA3, false))))
                 .isEqualTo("dbrx");
         assertThat(notes).isEmpty();
         assertThat(name(regexSplitTokenizer(cased.replaceAll("[@#]", ""), true)))

@@ -8,23 +8,14 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.text.bpe.SplitPatterns;
 import org.steelworks.text.bpe.WordSplit;
 
 /** Finds the llama.cpp pre-tokenizer that splits text as a {@code tokenizer.json} does. Pure. */
 final class PreTokenizerRule {
 
-    private static final String DIGIT = "\\p{N}";
-
     /** The behaviour that a llama.cpp pre-tokenizer name selects: its split patterns and {@code ignore_merges}. */
     private record Behaviour(List<String> patterns, boolean ignoreMerges) {}
-
-    private static final String SPACES = "\\s*[\\r\\n]+|\\s+(?!\\S)|\\s+";
-    private static final String CONTRACTION = "(?i:'s|'t|'re|'ve|'m|'ll|'d)";
-    private static final String QWEN35 = CONTRACTION
-            + "|[^\\r\\n\\p{L}\\p{N}]?[\\p{L}\\p{M}]+|\\p{N}| ?[^\\s\\p{L}\\p{M}\\p{N}]+[\\r\\n]*|" + SPACES;
-    /** Another spelling of Llama 3's pattern, with the same matches. */
-    private static final String LFM = "'(?i:[sdmt]|ll|ve|re)|[^\\r\\n\\p{L}\\p{N}]?\\p{L}+|\\p{N}{1,3}"
-            + "| ?[^\\s\\p{L}\\p{N}]+[\\r\\n]*|\\s*[\\r\\n]|\\s+(?!\\S)|\\s";
 
     private static final String TEKKEN = "tekken";
     private static final String GPT_4O = "gpt-4o";
@@ -33,16 +24,16 @@ final class PreTokenizerRule {
     private static final String DBRX = "dbrx";
 
     private static final Map<Behaviour, String> NAMES = Map.of(
-            new Behaviour(List.of(WordSplit.GPT2.pattern()), false), "gpt-2",
-            new Behaviour(List.of(DIGIT, WordSplit.GPT2.pattern()), false), "smollm",
-            new Behaviour(List.of(WordSplit.QWEN2.pattern()), false), "qwen2",
-            new Behaviour(List.of(QWEN35), false), "qwen35",
-            new Behaviour(List.of(WordSplit.LLAMA3.pattern()), true), "llama-bpe",
-            new Behaviour(List.of(WordSplit.LLAMA3.pattern()), false), SMAUG,
-            new Behaviour(List.of(LFM), true), "lfm2",
-            new Behaviour(List.of(LFM), false), DBRX,
-            new Behaviour(List.of(splitAtCapitals("", DIGIT)), true), TEKKEN,
-            new Behaviour(List.of(splitAtCapitals(CONTRACTION + "?", DIGIT + "{1,3}")), false), GPT_4O);
+            new Behaviour(WordSplit.GPT2.patterns(), false), "gpt-2",
+            new Behaviour(WordSplit.SMOLLM.patterns(), false), "smollm",
+            new Behaviour(WordSplit.QWEN2.patterns(), false), "qwen2",
+            new Behaviour(WordSplit.QWEN35.patterns(), false), "qwen35",
+            new Behaviour(WordSplit.LLAMA3.patterns(), true), "llama-bpe",
+            new Behaviour(WordSplit.LLAMA3.patterns(), false), SMAUG,
+            new Behaviour(WordSplit.LFM2.patterns(), true), "lfm2",
+            new Behaviour(WordSplit.LFM2.patterns(), false), DBRX,
+            new Behaviour(WordSplit.TEKKEN.patterns(), true), TEKKEN,
+            new Behaviour(WordSplit.GPT4O.patterns(), false), GPT_4O);
 
     private final Path folder;
 
@@ -65,20 +56,6 @@ final class PreTokenizerRule {
                     + " if a prompt must be exact");
         }
         return name;
-    }
-
-    /** A pattern in which a capital after a small letter starts a new word. */
-    private static String splitAtCapitals(String wordEnd, String numbers) {
-        String start = "[^\\r\\n\\p{L}\\p{N}]?";
-        String capital = "[\\p{Lu}\\p{Lt}\\p{Lm}\\p{Lo}\\p{M}]";
-        String small = "[\\p{Ll}\\p{Lm}\\p{Lo}\\p{M}]";
-        return String.join(
-                "|",
-                start + capital + "*" + small + "+" + wordEnd,
-                start + capital + "+" + small + "*" + wordEnd,
-                numbers,
-                " ?[^\\s\\p{L}\\p{N}]+[\\r\\n/]*",
-                SPACES);
     }
 
     /** The error for a tokenizer that llama.cpp cannot reproduce. */
@@ -132,17 +109,17 @@ final class PreTokenizerRule {
     private static boolean keepsOnlyMatches(JsonNode step) {
         return step.path("behavior").asText().equals("Removed")
                 && step.path("invert").asBoolean()
-                && !step.at("/pattern/Regex").asText().equals(DIGIT);
+                && !step.at("/pattern/Regex").asText().equals(SplitPatterns.DIGIT);
     }
 
     /** Returns the split regex of a pre-tokenizer step, or nothing if the step does not split. */
     private Stream<String> pattern(JsonNode step) {
         if (type(step).equals("ByteLevel")) {
             require(!step.path("add_prefix_space").asBoolean(), "llama.cpp does not apply its add_prefix_space");
-            return step.path("use_regex").asBoolean(true) ? Stream.of(WordSplit.GPT2.pattern()) : Stream.empty();
+            return step.path("use_regex").asBoolean(true) ? Stream.of(SplitPatterns.GPT2) : Stream.empty();
         }
         if (type(step).equals("Digits") && step.path("individual_digits").asBoolean()) {
-            return Stream.of(DIGIT);
+            return Stream.of(SplitPatterns.DIGIT);
         }
         boolean isolates = step.path("behavior").asText().equals("Isolated")
                 && !step.path("invert").asBoolean();
