@@ -22,6 +22,7 @@ import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordParser;
 import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.data.read.record.TextField;
+import org.steelworks.data.read.record.TextFieldScanner;
 import org.steelworks.data.shard.foreign.TokenColumn;
 import org.steelworks.text.encoding.Encoding;
 
@@ -152,6 +153,15 @@ record PackInput(InputFiles.Input file, FormatDetector.Detection detection, Opti
         return (line, onOmittedField) -> fieldParser.parse(line, onOmittedField) instanceof RawRecord.Text text
                 ? text
                 : parser.parse(line, onOmittedField);
+    }
+
+    /** Returns a new scanner if {@link #parser} takes a record's text unchanged from one field. */
+    Optional<TextFieldScanner> scanner() {
+        return switch (detection.format()) {
+            case JSONL, RECORDS -> Optional.of(new TextFieldScanner(field()));
+            case SKYPILE -> Optional.of(new TextFieldScanner(TextField.TEXT));
+            default -> Optional.empty();
+        };
     }
 
     Row row(RawParser parser, RawLine line) {

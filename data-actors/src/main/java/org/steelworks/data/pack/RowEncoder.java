@@ -2,6 +2,7 @@ package org.steelworks.data.pack;
 
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -9,8 +10,10 @@ import java.util.stream.IntStream;
 import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RawParser;
+import org.steelworks.data.read.record.TextFieldScanner;
 import org.steelworks.data.shard.ProvenanceWriter;
 import org.steelworks.text.StrictUtf8;
+import org.steelworks.text.bpe.IdBuffer;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -33,7 +36,7 @@ record RowEncoder(PackRules rules, Tokenizer tokenizer, TokenMarks marks, List<I
 
     /** Whether the prefix is the end token, so that the end of one document begins the next. */
     private boolean endServesAsPrefix() {
-        return prefix.equals(List.of(marks.eos()));
+        return prefix.size() == 1 && prefix.get(0) == marks.eos();
     }
 
     /** Returns a document as the first of all, which no end token precedes. */
@@ -53,32 +56,49 @@ record RowEncoder(PackRules rules, Tokenizer tokenizer, TokenMarks marks, List<I
     /** @param fromStart whether the records are numbered from the start of their file */
     List<PackBatch.Row> encode(PackInput input, List<RawLine> records, boolean fromStart) {
         RawParser parser = input.parser();
+        TextFieldScanner scanner = input.scanner().orElse(null);
+        IdBuffer buffer = new IdBuffer();
         List<PackBatch.Row> rows = new ArrayList<>(records.size());
         for (RawLine line : records) {
             if (input.isSeparator(line)) {
                 rows.add(new PackBatch.Omitted(line.number(), ConversionCounts.NONE));
-                continue;
+            } else if (usesSteelLlmRules()) {
+                rows.add(encodeLikeSteelLlm(line));
+            } else if (scanner != null && scanner.scan(line)) {
+                rows.add(encodeText(line.number(), scanner.text(), scanner.length(), buffer));
+            } else {
+                rows.add(encodeParsed(line.number(), input.row(parser, fromStart ? line : notFirst(line)), buffer));
             }
-            // The parser accepts a byte order mark in line 1, which must be the file's first line.
-            RawLine numbered = fromStart
-                    ? line
-                    : new RawLine(
-                            line.number() + 1, line.index(), line.bytes(), line.problem(), line.laterRecordsLost());
-            rows.add(
-                    usesSteelLlmRules()
-                            ? encodeLikeSteelLlm(line)
-                            : encodeCorrected(line.number(), input.row(parser, numbered)));
         }
         return rows;
     }
 
-    private PackBatch.Row encodeCorrected(long lineNumber, PackInput.Row row) {
+    /** The parser accepts a byte order mark in line 1, which must be the file's first line. */
+    private static RawLine notFirst(RawLine line) {
+        return new RawLine(line.number() + 1, line.index(), line.bytes(), line.problem(), line.laterRecordsLost());
+    }
+
+    private PackBatch.Row encodeParsed(long lineNumber, PackInput.Row row, IdBuffer buffer) {
         if (row.reject() != null) {
             return new PackBatch.Rejected(
                     lineNumber, row.reject().reason(), row.reject().excerpt(), false);
         }
-        int[] textIds = prefix.isEmpty() ? tokenizer.encode(row.text()) : tokenizer.encodePrompt(row.text());
-        int[] ids = Arrays.copyOfRange(textIds, endServesAsPrefix() ? 1 : 0, textIds.length + 1);
+        byte[] utf8 = row.text().getBytes(StandardCharsets.UTF_8);
+        return encodeText(lineNumber, utf8, utf8.length, buffer);
+    }
+
+    /** Puts a text between the prefix and the end token. A text that starts with the prefix gets no second one. */
+    private PackBatch.Row encodeText(long lineNumber, byte[] utf8, int length, IdBuffer buffer) {
+        buffer.clear();
+        for (int id : prefix) {
+            buffer.add(id);
+        }
+        tokenizer.encode(utf8, 0, length, buffer);
+        int[] all = buffer.array();
+        int count = prefix.size();
+        boolean repeatsPrefix = buffer.size() >= 2 * count && Arrays.equals(all, 0, count, all, count, 2 * count);
+        int start = (repeatsPrefix ? count : 0) + (endServesAsPrefix() ? 1 : 0);
+        int[] ids = Arrays.copyOfRange(all, start, buffer.size() + 1);
         ids[ids.length - 1] = marks.eos();
         return document(lineNumber, ids);
     }

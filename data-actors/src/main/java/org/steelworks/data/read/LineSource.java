@@ -1,11 +1,15 @@
 package org.steelworks.data.read;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RecordSource;
+import org.steelworks.text.bytes.EightBytes;
 
 /**
  * Reads the lines of a stream in bounded memory. A line ends at LF, CR or CR LF. Reading stops at the first record
@@ -73,7 +77,7 @@ public final class LineSource implements RecordSource {
 
     /** Reads one line. Returns null at the end of the input or for a skipped blank line. */
     private RawLine readLine() throws IOException {
-        ByteArrayOutputStream line = new ByteArrayOutputStream(1024);
+        List<byte[]> pieces = new ArrayList<>(2);
         long length = 0;
         boolean terminated = false;
         boolean readAny = false;
@@ -92,7 +96,9 @@ public final class LineSource implements RecordSource {
             readAny = true;
             int end = lineEnd();
             int copyLength = (int) Math.min(end - position, Math.max(0, maxBytes - length));
-            line.write(buffer, position, copyLength);
+            if (copyLength > 0) {
+                pieces.add(Arrays.copyOfRange(buffer, position, position + copyLength));
+            }
             length += end - position;
             advance(end - position);
             atBoundary = false;
@@ -104,7 +110,16 @@ public final class LineSource implements RecordSource {
             }
         }
         ended = !terminated;
-        return readAny ? toRecord(line.toByteArray(), length) : null;
+        return readAny ? toRecord(join(pieces, (int) Math.min(length, maxBytes)), length) : null;
+    }
+
+    private static byte[] join(List<byte[]> pieces, int length) {
+        if (pieces.size() == 1) {
+            return pieces.get(0);
+        }
+        ByteBuffer joined = ByteBuffer.allocate(length);
+        pieces.forEach(joined::put);
+        return joined.array();
     }
 
     private RawLine toRecord(byte[] bytes, long length) {
@@ -126,6 +141,12 @@ public final class LineSource implements RecordSource {
 
     private int lineEnd() {
         int end = position;
+        for (; end <= limit - Long.BYTES; end += Long.BYTES) {
+            long eight = EightBytes.get(buffer, end);
+            if ((EightBytes.equalTo(eight, '\n') | EightBytes.equalTo(eight, '\r')) != 0) {
+                break;
+            }
+        }
         while (end < limit && buffer[end] != '\n' && buffer[end] != '\r') {
             end++;
         }

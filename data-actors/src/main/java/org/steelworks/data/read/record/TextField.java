@@ -43,6 +43,11 @@ public record TextField(String name) {
         return value;
     }
 
+    /** The name that takes precedence over the others. */
+    String firstName() {
+        return names().get(0);
+    }
+
     private List<String> names() {
         return Stream.of(name.split(","))
                 .map(String::strip)

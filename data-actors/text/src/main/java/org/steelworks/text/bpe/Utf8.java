@@ -3,7 +3,7 @@ package org.steelworks.text.bpe;
 import java.nio.charset.StandardCharsets;
 
 /** Helpers for code points in UTF-8 byte arrays. The input must be valid unless stated otherwise. */
-final class Utf8 {
+public final class Utf8 {
     private Utf8() {}
 
     /** The length of the sequence that starts with this lead byte. */
@@ -113,7 +113,7 @@ final class Utf8 {
     }
 
     /** Writes a code point and returns the offset after it. */
-    static int put(int codePoint, byte[] into, int offset) {
+    public static int put(int codePoint, byte[] into, int offset) {
         if (codePoint < 0x80) {
             into[offset] = (byte) codePoint;
             return offset + 1;
