@@ -122,7 +122,7 @@ public final class RolloutCount {
             }));
         }
         int capacity = Math.max(setup.sequenceLength(), position + SPARE_POSITIONS);
-        decoder.reserveCaches((long) rows * capacity);
+        decoder.reserveCaches(rows, (long) rows * capacity);
         List<KvCache> caches =
                 Stream.generate(() -> decoder.cache(capacity)).limit(rows).toList();
         decoder.prefill(new int[position], weights, caches.get(0), () -> false).close();

@@ -49,8 +49,9 @@ struct Sequence {
 
 void check_implemented(const Call& call) {
     TORCH_CHECK(call.value("dropout_p").toDouble() == 0, "stand-in: attention with dropout is not implemented");
-    for (const char* name :
-         {"alibi_slopes", "cu_seqlens_q", "seqlen_k", "window_size", "window_size_left", "window_size_right"}) {
+    TORCH_CHECK(!call.has("cu_seqlens_q") || (call.has("seqlen_k") && !call.value("compute_log_sumexp").toBool()),
+                "stand-in: attention with cu_seqlens_q is implemented only with seqlen_k, and without log-sum-exps");
+    for (const char* name : {"alibi_slopes", "window_size", "window_size_left", "window_size_right"}) {
         TORCH_CHECK(!call.has(name), "stand-in: attention with ", name, " is not implemented");
     }
 }
@@ -96,6 +97,16 @@ Span packed_span(const Call& call, const char* bounds, int64_t index) {
 
 std::vector<Sequence> sequences(const Call& call) {
     std::vector<Sequence> all;
+    if (call.has("seqlen_k")) {
+        // A packed call of the memory-efficient kernel has one row.
+        for (int64_t i = 0; i + 1 < call.tensor("cu_seqlens_q").numel(); i++) {
+            const Span queries = packed_span(call, "cu_seqlens_q", i);
+            TORCH_CHECK(queries.length <= call.number("max_seqlen_q"), "stand-in: sequence ", i, " is too long");
+            all.push_back({{0, queries.start, queries.length},
+                           {0, call.element("cu_seqlens_k", i), call.element("seqlen_k", i)}});
+        }
+        return all;
+    }
     if (!call.has("cum_seq_q")) {
         TORCH_CHECK(!call.has("seqused_k"), "stand-in: libtorch ignores seqused_k without cum_seq_q");
         const Tensor query = call.tensor("query");

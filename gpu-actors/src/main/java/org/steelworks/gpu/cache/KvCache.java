@@ -26,7 +26,7 @@ public final class KvCache implements AutoCloseable {
 
     /** Called when all layers have added so many positions. */
     public void advance(int positions) {
-        store.commit(this);
+        store.commit(this, length + positions);
         length += positions;
     }
 
@@ -49,14 +49,14 @@ public final class KvCache implements AutoCloseable {
     }
 
     /**
-     * Truncates the cache to at most {@code end} positions. {@code end} must be at least 1, and reusable. In a {@link KvPool}, the
+     * Truncates the cache to at most {@code end} positions. {@code end} must be at least 1, and reusable. In a pool, the
      * capacity shrinks too.
      */
     public void truncate(int end) {
         store.truncate(this, Math.min(length, end));
         length = Math.min(length, end);
         if (store.reusesFreedPositions()) {
-            capacity = Math.min(capacity, end);
+            capacity = length;
         }
     }
 

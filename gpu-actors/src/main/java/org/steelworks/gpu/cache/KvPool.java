@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.stream.LongStream;
 import org.steelworks.core.spec.AttentionSpec;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -18,24 +19,38 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.TensorScope;
 
 /**
- * Stores the KV caches of all sequences in one bf16 tensor per layer, so that a single attention call covers them all.
+ * Stores the KV caches of all sequences in one tensor per layer, so that a single attention call covers them all.
  * Each cache is a contiguous range of positions.
  *
  * <p>If no gap fits a new cache, the pool compacts, and grows only if that is not enough. It frees its memory when its
  * last cache is closed. Results depend neither on the pool's size nor on a cache's offset. Device thread only.
  */
 public final class KvPool implements KvStore {
+    /** libtorch's allocator gives a tensor of this size a segment of its own. */
+    private static final long OWN_SEGMENT_BYTES = 10L << 20;
+
+    /**
+     * Such a segment is a multiple of this size. A layer fills its segment, because another tensor in the rest would
+     * keep the whole segment allocated after the pool is resized.
+     */
+    private static final long SEGMENT_STEP_BYTES = 2L << 20;
+
     private final KernelLibrary library;
     private final DecodingPlan plan;
     private final AttentionSpec attention;
+    private final int layerCount;
     private final Runnable onEmpty;
     private final Map<KvCache, Integer> offsets = new HashMap<>();
     private final List<DeviceTensor> layers = new ArrayList<>();
     /** The capacity of each layer's tensor, in positions. */
     private int size;
 
+    /** The positions that {@link #reserve} has promised to caches that are not open yet. */
+    private long reserved;
+
     /** @param onEmpty runs when the last cache is closed */
-    public KvPool(KernelLibrary library, DecodingPlan plan, Runnable onEmpty) {
+    public KvPool(KernelLibrary library, DecodingPlan plan, int layerCount, Runnable onEmpty) {
+        this.layerCount = layerCount;
         this.library = library;
         this.plan = plan;
         this.attention = plan.model().attention();
@@ -52,14 +67,29 @@ public final class KvPool implements KvStore {
         }
         KvCache cache = new KvCache(this, capacity);
         offsets.put(cache, findGap(capacity).orElseThrow());
+        reserved = Math.max(0, reserved - capacity);
         return cache;
     }
 
     @Override
-    public void reserve(long positions) {
+    public void reserve(int sequences, long positions) {
         long needed = compact() + positions;
         if (needed > size) {
             grow(needed);
+        }
+        reserved = positions;
+    }
+
+    /** Shrinks the pool if it has far more room than its caches and a new one of this capacity need. */
+    void trim(int capacity) {
+        long needed = offsets.keySet().stream().mapToLong(KvCache::capacity).sum() + Math.max(capacity, reserved);
+        if (size - needed > plan.unusedPositions()) {
+            compact();
+            // A layer that stays too large is still valid.
+            size = Math.toIntExact(needed + plan.sparePositions(needed));
+            for (int layer = 0; layer < layerCount; layer++) {
+                resize(layer, size);
+            }
         }
     }
 
@@ -68,7 +98,7 @@ public final class KvPool implements KvStore {
         return true;
     }
 
-    private int offsetOf(KvCache cache) {
+    int offsetOf(KvCache cache) {
         return Objects.requireNonNull(offsets.get(cache), "the cache is closed");
     }
 
@@ -106,7 +136,7 @@ public final class KvPool implements KvStore {
             newOffsets.put(cache, nextFree);
             nextFree += cache.capacity();
         }
-        if (staged > 0) {
+        if (staged > 0 && layerCount > 0) {
             long[] toStage = toStageRanges.build().toArray();
             long[] fromStage = fromStageRanges.build().toArray();
             // A cache's old and new ranges may overlap.
@@ -126,7 +156,7 @@ public final class KvPool implements KvStore {
         int newSize = Math.toIntExact(positions);
         int grownLayers = 0;
         try {
-            for (; grownLayers < plan.model().layers(); grownLayers++) {
+            for (; grownLayers < layerCount; grownLayers++) {
                 if (size == 0) {
                     layers.add(allocate(newSize));
                 } else {
@@ -165,7 +195,16 @@ public final class KvPool implements KvStore {
         library.memory().emptyCache();
     }
 
-    private DeviceTensor allocate(int positions) {
+    private DeviceTensor allocate(int minPositions) {
+        boolean fp32 = plan.precision() == TrainSpec.Precision.FP32;
+        long positionBytes = 2L * attention.kvWidth() * (fp32 ? Float.BYTES : Short.BYTES);
+        long bytes = minPositions * positionBytes;
+        long positions = bytes < OWN_SEGMENT_BYTES
+                ? minPositions
+                : ((bytes + SEGMENT_STEP_BYTES - 1) / SEGMENT_STEP_BYTES) * SEGMENT_STEP_BYTES / positionBytes;
+        if (fp32) {
+            return library.memory().empty(positions, 2L * attention.kvHeads(), attention.headSize());
+        }
         try (DeviceTensor shape = library.memory().integers(positions, 2L * attention.kvHeads(), attention.headSize());
                 DeviceTensor like = library.memory().empty(0)) {
             return library.kernel("pool_layer").call(shape, like);
@@ -186,12 +225,21 @@ public final class KvPool implements KvStore {
         layers.forEach(layer -> copyRanges(layer, layer, target + first, source + first, end - first));
     }
 
-    /**
-     * Builds the attention kernel's arguments. See {@code kernels/kv_pool.ts} for the layout of the bounds tensor. A
-     * padding row attends only to the first key of the first sequence.
-     */
     @Override
     public Arguments arguments(List<KvCache> caches, int rows, int tokens, TensorScope scope) {
+        DeviceTensor bounds = scope.own(bounds(caches, rows, tokens));
+        long[] writeOffsets = caches.stream()
+                .mapToLong(cache -> (long) offsetOf(cache) + cache.length())
+                .toArray();
+        return new Arguments(
+                scope.own(library.memory().integers(writeOffsets)), layer -> List.of(layers.get(layer), bounds));
+    }
+
+    /**
+     * Builds the {@code bounds} of {@code kernels/kv_pool.ts}, which the caller owns. A padding row attends only to the
+     * first key of the first sequence. A full cache attends to all its positions, of which the pass overwrites one.
+     */
+    DeviceTensor bounds(List<KvCache> caches, int rows, int tokens) {
         int queries = tokens == 1 ? attention.heads() / attention.kvHeads() : tokens;
         int columns = rows + 1;
         ByteBuffer bounds = AlignedBuffers.allocate(DType.I32, 3L * columns);
@@ -201,14 +249,14 @@ public final class KvPool implements KvStore {
             bounds.asIntBuffer()
                     .put(row, row * queries)
                     .put(columns + row, row == rows ? size : offsetOf(cache))
-                    .put(2 * columns + row, isPadding ? 1 : cache.length() + tokens);
+                    .put(2 * columns + row, isPadding ? 1 : Math.min(cache.capacity(), cache.length() + tokens));
         }
-        DeviceTensor onDevice = scope.own(library.toDevice(bounds, DType.I32, 3, columns));
-        long[] writeOffsets = caches.stream()
-                .mapToLong(cache -> (long) offsetOf(cache) + cache.length())
-                .toArray();
-        return new Arguments(
-                scope.own(library.memory().integers(writeOffsets)), layer -> List.of(layers.get(layer), onDevice));
+        return library.toDevice(bounds, DType.I32, 3, columns);
+    }
+
+    /** A layer's tensor. It is valid until a cache is opened or closed. */
+    DeviceTensor layer(int layer) {
+        return layers.get(layer);
     }
 
     @Override
@@ -223,5 +271,6 @@ public final class KvPool implements KvStore {
         layers.forEach(DeviceTensor::close);
         layers.clear();
         size = 0;
+        reserved = 0;
     }
 }

@@ -45,6 +45,7 @@ public final class KernelLibrary implements AutoCloseable {
             "muon.ts",
             "nf4.ts",
             "objective.ts",
+            "state_pool.ts",
             "timing.ts");
 
     /** The TorchScript files of the resource folder {@code fused}. */

@@ -108,6 +108,9 @@ final class BlockLayer implements Layer {
             Layer.Positions positions,
             KvStore.Arguments cached) {
         try (Pass pass = new Pass(weights, section, (Positions) positions, Gradients.NONE)) {
+            if (cached.stacked()) {
+                return pass.step(input, cached);
+            }
             pass.spans = cached.pastPositions();
             Call mixer = pass.forward(MIXER, input, cached.caches().apply(section - 1));
             List<DeviceTensor> states = mixer.results.subList(FIRST_STATE, mixer.results.size());
@@ -187,11 +190,12 @@ final class BlockLayer implements Layer {
             matmulWeights = null;
         }
 
-        Call forward(int block, DeviceTensor h, List<DeviceTensor> states) {
+        /** The arguments with which every kernel of a block begins. The last one is the spans. */
+        private List<DeviceTensor> arguments(int block, DeviceTensor h) {
             int layer = section - 1;
             boolean rotates = spec.ropeOf(layer).isPresent();
             boolean sliding = spec.layerType(layer) == LayerType.SLIDING_ATTENTION;
-            List<DeviceTensor> arguments = List.of(
+            return List.of(
                     h,
                     matmulWeights(),
                     weights.fp32(section),
@@ -203,6 +207,25 @@ final class BlockLayer implements Layer {
                     rotates ? sliding ? positions.slidingSin : positions.sin : nothing,
                     positions.queryScale,
                     spans);
+        }
+
+        /** Runs the layer on one token of each row, whose states are stacked. The caller owns the output. */
+        DeviceTensor step(DeviceTensor h, KvStore.Arguments cached) {
+            List<DeviceTensor> arguments = arguments(MIXER, h);
+            List<DeviceTensor> results = library.kernel("block_step")
+                    .callAllWithList(
+                            scope,
+                            cached.caches().apply(section - 1),
+                            arguments.subList(0, arguments.size() - 1).toArray(DeviceTensor[]::new));
+            cached.replace()
+                    .accept(
+                            section - 1,
+                            results.stream().skip(1).map(scope::release).toList());
+            return scope.release(forward(MLP, results.get(0), List.of()).out());
+        }
+
+        Call forward(int block, DeviceTensor h, List<DeviceTensor> states) {
+            List<DeviceTensor> arguments = arguments(block, h);
             DeviceTensor[] all = Stream.concat(arguments.stream(), Stream.of(gradientCodes.get(needed)))
                     .toArray(DeviceTensor[]::new);
             return new Call(arguments, library.kernel("block_forward").callAllWithList(scope, states, all));

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.gpu.cache.StatePool;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.kernel.source.KernelEquivalences;
@@ -61,6 +62,9 @@ public final class EvaluationKernels {
     public static Map<String, String> fingerprint(KernelLibrary library, ModelSpec model) {
         Map<String, String> items = DeviceFingerprint.items(library);
         items.put("kernels", name(library.source(), model, library.memory().placement()));
+        if (library.memory().placement() == Placement.CUDA && model.needsGeneralBlock(1)) {
+            items.put("kernels.decoding", KernelEquivalences.forGpu().name(library.source(), StatePool.KERNELS));
+        }
         return items;
     }
 

@@ -10,6 +10,7 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.OptimizerName;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.cache.StatePool;
 import org.steelworks.gpu.kernel.Bfloat16Matmuls;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -64,6 +65,12 @@ public final class FingerprintItems {
                 .flatMap(distill -> distill.endTokenMove(model, RunKind.ofObjective(objective)))
                 .isPresent()) {
             items.put(Fingerprint.MOVED_ENDS, equivalences.name(library.source(), List.of(TrainingKernels.MOVED_ENDS)));
+        }
+        // A fork of a distillation may begin to sample, and must keep its fingerprint.
+        boolean samples =
+                RunKind.ofObjective(objective).hasRewards() || train.distill().isPresent();
+        if (samples && placement == Placement.CUDA && arithmetic.batchesSpans() && model.needsGeneralBlock(length)) {
+            items.put("kernels.decoding", equivalences.name(library.source(), StatePool.KERNELS));
         }
         if (model.hasNf4Base()) {
             items.put("lora.base", model.lora().base().key());

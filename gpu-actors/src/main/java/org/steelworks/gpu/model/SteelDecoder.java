@@ -15,6 +15,7 @@ import org.steelworks.gpu.cache.KvPool;
 import org.steelworks.gpu.cache.KvStore;
 import org.steelworks.gpu.cache.SeparateCaches;
 import org.steelworks.gpu.cache.StateCaches;
+import org.steelworks.gpu.cache.StatePool;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.objective.TokenObjective;
@@ -84,10 +85,12 @@ public final class SteelDecoder implements AutoCloseable {
         this.network = new Network(library, table, precision, arithmetic);
         TrainSpec.Device device = placement() == Placement.CUDA ? TrainSpec.Device.CUDA : TrainSpec.Device.CPU;
         this.decoding = new DecodingPlan(table.spec(), device, precision, cachedPositions);
-        if (decoding.usesGeneralBlock()) {
+        if (decoding.stacksStates() && arithmetic.batchesSpans()) {
+            this.kvStore = new StatePool(library, decoding, Spans::ofCached, network.head::dropCachedLmHead);
+        } else if (decoding.usesGeneralBlock()) {
             this.kvStore = new StateCaches(library, table.spec(), Spans::ofCached);
         } else if (decoding.usesKvPool()) {
-            this.kvStore = new KvPool(library, decoding, network.head::dropCachedLmHead);
+            this.kvStore = new KvPool(library, decoding, table.spec().layers(), network.head::dropCachedLmHead);
         } else {
             this.kvStore = new SeparateCaches(library, table.spec());
         }
@@ -341,11 +344,11 @@ public final class SteelDecoder implements AutoCloseable {
     }
 
     /**
-     * Reserves memory for caches with the given total positions. Call it just before opening them, so that a pool
+     * Reserves memory for so many caches, with the given total positions. Call it just before opening them, so that a pool
      * allocates no spare capacity.
      */
-    public void reserveCaches(long positions) {
-        kvStore.reserve(positions);
+    public void reserveCaches(int sequences, long positions) {
+        kvStore.reserve(sequences, positions);
     }
 
     /** Copies the cached positions up to {@code end} from a sequence with the same prefix. It must be {@linkplain KvCache#reusableLength reusable}. */
@@ -368,6 +371,7 @@ public final class SteelDecoder implements AutoCloseable {
                     ids,
                     weights,
                     List.of(cache),
+                    kvStore.arguments(List.of(cache), 1, ids.length, scope),
                     network.positionInfo(decoding.usesGeneralBlock(), pastLength, pastLength + ids.length, scope),
                     1,
                     new Cancellation(cancelled));
@@ -402,6 +406,7 @@ public final class SteelDecoder implements AutoCloseable {
                         Arrays.copyOf(ids, rows),
                         weights,
                         caches,
+                        kvStore.stepArguments(caches, rows, scope),
                         network.positionInfoAt(decoding.usesGeneralBlock(), positions, scope),
                         rows,
                         cancellation)) {
@@ -413,18 +418,18 @@ public final class SteelDecoder implements AutoCloseable {
             int[] ids,
             DeviceVectors weights,
             List<KvCache> caches,
+            KvStore.Arguments cached,
             Layer.Positions positionInfo,
             int rows,
             Cancellation cancellation) {
         long[] longs = Arrays.stream(ids).asLongStream().toArray();
         MicroBatch batch = MicroBatch.of(longs, longs, rows);
         checkIds(batch);
-        if (decoding.usesKvPool() && network.spec.tied()) {
+        if ((kvStore instanceof KvPool || kvStore instanceof StatePool) && network.spec.tied()) {
             // cached until the last KV cache is closed, because the weights cannot change before then
             network.head.cacheLmHead(weights);
         }
         try (TensorScope scope = new TensorScope()) {
-            KvStore.Arguments cached = kvStore.arguments(caches, rows, batch.length(), scope);
             DeviceTensor h = network.embed(network.ids(batch, scope), weights, scope);
             for (int section = 1; section <= network.spec.layers(); section++) {
                 cancellation.check("layer " + (section - 1));

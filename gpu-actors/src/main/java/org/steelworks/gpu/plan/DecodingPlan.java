@@ -31,9 +31,18 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
         this(model, device, precision, model.maxPositions());
     }
 
-    /** Whether the general block generates. Each sequence then has its own states, which grow with each token. */
+    /** Whether the general block generates. */
     public boolean usesGeneralBlock() {
         return model.needsGeneralBlock(positions);
+    }
+
+    /**
+     * Whether the general block decodes all rows together, from pools and stacked states. On a CPU, a row's bits would
+     * then depend on its position in the batch. The sizes of this plan also suffice for the separate states of a run
+     * that an earlier release began.
+     */
+    public boolean stacksStates() {
+        return device == TrainSpec.Device.CUDA && usesGeneralBlock();
     }
 
     /** The plan for the sequences within the window, if only longer ones need the general block. */
@@ -116,7 +125,24 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
 
     /** Returns the extra positions to allocate when the pool grows to {@code needed}, which makes reallocation rare. */
     public long sparePositions(long needed) {
-        return Math.min(needed, MAX_SPARE_BYTES / cacheBytes(1));
+        return Math.min(needed, maxSparePositions());
+    }
+
+    /** The number of free positions above which a pool shrinks, if the model has other states beside it. */
+    public long unusedPositions() {
+        return 2 * maxSparePositions();
+    }
+
+    private long maxSparePositions() {
+        long pooledLayers = model.layers() - stackedLayers().count();
+        return MAX_SPARE_BYTES / (Math.max(1, pooledLayers) * keyValueBytes());
+    }
+
+    /** The layers whose states have a fixed size. */
+    private IntStream stackedLayers() {
+        return IntStream.range(0, model.layers())
+                .filter(layer -> model.layerType(layer) == LayerType.CONV
+                        || model.layerType(layer) == LayerType.LINEAR_ATTENTION);
     }
 
     /**
@@ -130,23 +156,33 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
         int chunk = model.feedForward().mixesPositions() ? contextLength : Math.min(GPU_PREFILL_CHUNK, contextLength);
         long pass = passBytes(
                 Math.max(batchSize, chunk), Math.max(batchSize, Math.min(SCORED_ROWS, contextLength)), contextLength);
-        if (!usesKvPool()) {
-            // Per-sequence caches of different sizes fragment libtorch's allocator.
-            return pass + kvCacheBytes / 4 + replacedStateBytes(kvCacheBytes);
-        }
         long spare = Math.min(kvCacheBytes, MAX_SPARE_BYTES);
+        if (!usesKvPool()) {
+            // A stack also has the states of its idle rows.
+            long idleRows = (batchSize - 1L)
+                    * stackedLayers().mapToLong(layer -> stateBytes(layer, 0)).sum();
+            long unused = stacksStates() ? 2 * spare + idleRows : 0;
+            // Per-sequence tensors of different sizes fragment libtorch's allocator.
+            return pass + kvCacheBytes / 4 + replacedStateBytes(kvCacheBytes, batchSize) + unused;
+        }
         // The pool is reallocated one layer at a time, so one layer's cache briefly exists twice.
         return pass + spare + (kvCacheBytes + spare) / model.layers();
     }
 
     /**
      * An upper estimate of the states that exist twice. The general block builds a layer's new states for all sequences
-     * before it frees the old ones, and the layers of one type may have nearly all of the caches.
+     * before it frees the old ones, and the layers of one type may have nearly all of the caches. A step of the delta
+     * rule builds two copies of its stack.
      */
-    long replacedStateBytes(long kvCacheBytes) {
-        return usesGeneralBlock()
-                ? kvCacheBytes / Collections.min(LayerSamples.counts(model).values())
-                : 0;
+    long replacedStateBytes(long kvCacheBytes, long rows) {
+        if (!usesGeneralBlock()) {
+            return 0;
+        }
+        long largestState =
+                stackedLayers().mapToLong(layer -> stateBytes(layer, 0)).max().orElse(0);
+        return Math.max(
+                kvCacheBytes / Collections.min(LayerSamples.counts(model).values()),
+                stacksStates() ? 2 * rows * largestState : 0);
     }
 
     /**

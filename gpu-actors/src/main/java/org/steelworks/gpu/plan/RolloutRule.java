@@ -42,7 +42,7 @@ public final class RolloutRule {
         long caches = completions * plan.cacheBytes(positions) + prompts * plan.snapshotBytes(positions);
         return train.device() == TrainSpec.Device.CUDA && completions > 0
                 ? caches
-                        + plan.replacedStateBytes(caches)
+                        + plan.replacedStateBytes(caches, completions)
                         + plan.passBytes(Math.max(completions, positions), completions, positions)
                 : caches + completions * logitBytes(model);
     }

@@ -15,7 +15,7 @@ record TorchBatchDecoder(SteelDecoder decoder, DeviceVectors weights, RowSampler
     public void reserve(int sequences, long positions) {
         // The buffer grows at most once for a batch.
         sampler.logits(sequences);
-        decoder.reserveCaches(positions);
+        decoder.reserveCaches(sequences, positions);
     }
 
     @Override

@@ -141,6 +141,7 @@ public class ModelFamiliesGoldenTest {
                 decoder.logits(MicroBatch.of(longs, longs, BATCH_SIZE), deviceWeights, logits, () -> false);
                 checkLogits("logits", floats(logits), 0);
                 checkKvCacheDecoding(decoder, deviceWeights);
+                checkStepsFromACachedPrefix(decoder, deviceWeights);
                 checkCpuDecoder(weights);
                 FlatVectors plain = gradient(decoder, weights, BATCH_SIZE, 0);
                 checkGradient("gradient", plain);
@@ -202,6 +203,34 @@ public class ModelFamiliesGoldenTest {
                     "logits of a step's second row",
                     Arrays.copyOfRange(floats(stepLogits), vocabSize, 2 * vocabSize),
                     length + 7);
+        }
+
+        /** Decodes both sequences to their ends in one batch. The first continues a prefix that another cache had. */
+        private void checkStepsFromACachedPrefix(SteelDecoder decoder, DeviceVectors weights) {
+            int prefix = length / 2;
+            ByteBuffer logits = AlignedBuffers.allocate(DType.F32, 2L * vocabSize);
+            try (KvCache source = decoder.cache(length);
+                    KvCache first = decoder.cache(length);
+                    KvCache second = decoder.cache(length)) {
+                decoder.prefill(Arrays.copyOf(ids, prefix), weights, source, () -> false)
+                        .close();
+                source.snapshot();
+                decoder.prefill(new int[2], weights, source, () -> false).close();
+                source.truncate(prefix);
+                decoder.copyCachePrefix(source, first, prefix);
+                while (second.length() < length) {
+                    List<KvCache> rows = first.length() < length ? List.of(first, second) : List.of(second);
+                    int[] positions = rows.stream()
+                            .mapToInt(cache -> cache.length() + (cache.equals(first) ? 0 : length))
+                            .toArray();
+                    int[] next = Arrays.stream(positions).map(at -> ids[at]).toArray();
+                    decoder.decodeStep(next, weights, rows, 2, logits, () -> false);
+                    for (int row = 0; row < positions.length; row++) {
+                        float[] actual = Arrays.copyOfRange(floats(logits), row * vocabSize, (row + 1) * vocabSize);
+                        checkLogits("step at position " + positions[row], actual, positions[row]);
+                    }
+                }
+            }
         }
 
         /** Prefills the first sequence in two chunks, batching the second chunk with the other sequence. */

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -18,6 +19,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -128,6 +130,26 @@ class CudaRunsSystemTest {
 
         assertKillChangesNoBit(recipe, alone);
         assertThat(steel("checkpoint", "inspect", alone.run.dir())).contains("nf4", "fused");
+    }
+
+    /** Each micro-batch decodes 12 answers together. They end at different steps, so the stacked states are rebuilt. */
+    @Test
+    void stackedRolloutsSurviveAKill() throws IOException {
+        JSON.writeValue(
+                TinyWrapper.write(folder.resolve("stacked"))
+                        .resolve("generation_config.json")
+                        .toFile(),
+                Map.of("eos_token_id", IntStream.range(128, 256).toArray()));
+        Path recipe = Files.writeString(
+                folder.resolve("stacked.yaml"),
+                Files.readString(recipe("grpo", 4, "bf16-mixed", "bf16"))
+                        .replace("init: model", "init: stacked")
+                        .replace("global_batch: 2\n  micro_batch: 1", "global_batch: 8\n  micro_batch: 4"));
+        Job alone = submit(recipe, "cuda", 1);
+        assertThat(Arrays.stream(column(awaitMetrics(alone), "grad_norm")).max().orElseThrow())
+                .isPositive();
+
+        assertKillChangesNoBit(recipe, alone);
     }
 
     /** In fp32, both devices sample the same moves, and therefore get the same replies. */
