@@ -17,6 +17,7 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.SharedReadOnlyBuffer;
 import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.kernel.Nf4Levels;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**
@@ -79,8 +80,7 @@ public final class Nf4Loader {
         ByteBuffer staging = ByteBuffer.allocateDirect(onHost ? 0 : Math.toIntExact(maxBytes));
         DeviceVectors weights = DeviceVectors.frozen(library, table, matrixType);
         try {
-            DeviceTensor levels =
-                    weights.scope().own(Nf4Matrices.levels(library, weights.retain(Nf4Matrices.levelsMemory())));
+            DeviceTensor levels = weights.scope().own(Nf4Levels.table(library, weights.retain(Nf4Levels.memory())));
             for (Nf4Layout layout : layouts) {
                 LayerAdapters merged = LayerAdapters.read(table, layout.vector(), adapters);
                 SharedReadOnlyBuffer.Filler filler =

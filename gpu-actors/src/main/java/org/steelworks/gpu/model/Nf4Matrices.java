@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.steelworks.core.model.Nf4Layout;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.Nf4;
 import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.kernel.Nf4Levels;
 import org.steelworks.gpu.plan.Nf4Plan;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.TensorScope;
@@ -21,12 +21,9 @@ import org.steelworks.gpu.tensor.TensorScope;
  * @param arguments the arguments of the kernel that expands it
  */
 record Nf4Matrices(KernelLibrary library, List<DeviceTensor> arguments) implements LayerMatrices {
-    private static final int CODES_PER_WORD = 4;
-    private static final int WORDS = 1 << Short.SIZE;
-
     /**
      * @param stored the vector in its layout. On a device that shares the host's memory, it must outlive the result
-     * @param levels see {@link #levels}
+     * @param levels see {@link Nf4Levels}
      * @param owner owns the created tensors
      */
     static Nf4Matrices of(
@@ -37,7 +34,7 @@ record Nf4Matrices(KernelLibrary library, List<DeviceTensor> arguments) implemen
                 .viewBf16Bits(
                         part(stored, layout.codesOffset(), layout.keptOffset()),
                         layout.blocks(),
-                        Nf4.BLOCK / CODES_PER_WORD)) {
+                        Nf4.BLOCK / Nf4Levels.CODES_PER_WORD)) {
             words = library.kernel("nf4_words").call(bits);
         }
         if (!onHost) {
@@ -63,21 +60,6 @@ record Nf4Matrices(KernelLibrary library, List<DeviceTensor> arguments) implemen
 
     private static ByteBuffer part(ByteBuffer stored, long from, long to) {
         return stored.slice(Math.toIntExact(from), Math.toIntExact(to - from)).order(ByteOrder.LITTLE_ENDIAN);
-    }
-
-    /** Returns the four levels of each 16-bit word of codes, from the most negative word. The caller owns the tensor. */
-    static DeviceTensor levels(KernelLibrary library, ByteBuffer memory) {
-        for (int word = Short.MIN_VALUE; word <= Short.MAX_VALUE; word++) {
-            for (int code = 0; code < CODES_PER_WORD; code++) {
-                memory.putFloat(Nf4.level((word >> (4 * code)) & 0xF));
-            }
-        }
-        return library.toDevice(memory.flip(), DType.F32, WORDS, CODES_PER_WORD);
-    }
-
-    /** Allocates the host memory of {@link #levels}. */
-    static ByteBuffer levelsMemory() {
-        return AlignedBuffers.allocate(DType.F32, WORDS * CODES_PER_WORD);
     }
 
     /** Lists the kernel's steps. Neighbouring matrices with whole blocks are expanded together, in chunks. */
