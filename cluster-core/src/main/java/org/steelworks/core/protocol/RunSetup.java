@@ -103,6 +103,16 @@ public record RunSetup(
         return with(choosesKernels() ? train.withKernels(kernels) : train, arithmetic);
     }
 
+    /** Whether a run without a choice of kernels may still expand NF4 with the fused kernel, which changes no bit. */
+    public boolean triesNf4KernelBesideStock() {
+        return model.hasNf4Base() && !choosesKernels() && train.kernels() == TrainSpec.Kernels.AUTO;
+    }
+
+    /** Returns a copy for a worker that must use only libtorch's operators, for NF4 too. */
+    public RunSetup withoutFusedKernels() {
+        return with(train.withKernels(TrainSpec.Kernels.STOCK), arithmetic);
+    }
+
     /** The general block and distillation have only stock kernels. */
     private boolean choosesKernels() {
         return train.device() == TrainSpec.Device.CUDA

@@ -91,6 +91,7 @@ record TorchBackend(
             original.read(parameter, first, out);
             digest.put(filled);
         });
+        library.allowNf4Kernel();
         DeviceVectors base = Nf4Loader.load(library, table, matrixType, files, original, Nf4Loader.Storage.PRIVATE);
         if (!(source instanceof AdaptedModel adapted)) {
             SteelDecoder network = new SteelDecoder(library, table, device.precision());

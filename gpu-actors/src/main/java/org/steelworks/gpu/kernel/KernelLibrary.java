@@ -83,6 +83,11 @@ public final class KernelLibrary implements AutoCloseable {
     /** A one-element tensor that selects the target device of {@code copy_like}. */
     private final DeviceTensor deviceTemplate;
 
+    /** The source of the kernel for NF4, until {@link #nf4Kernel} tries it. Null if it is not allowed. */
+    private FusedSource untriedNf4Source;
+
+    private Optional<Nf4Kernel> nf4Kernel = Optional.empty();
+
     private KernelLibrary(DeviceMemory memory, PtSymbolBlock module, KernelSource source, FusedOperators operators) {
         this.operators = operators;
         this.memory = memory;
@@ -134,20 +139,29 @@ public final class KernelLibrary implements AutoCloseable {
             memory.close();
             throw e;
         }
-        return open(memory, source, operators);
+        KernelLibrary library = open(memory, source, operators);
+        library.allowNf4Kernel();
+        return library;
     }
 
     private static KernelLibrary open(DeviceMemory memory, KernelSource source, FusedOperators operators) {
         try {
-            PtSymbolBlock module = JniUtils.loadModule(
-                    memory.manager(), new ByteArrayInputStream(KernelArchive.bytes(source)), true, false);
-            return new KernelLibrary(memory, module, source, operators);
-        } catch (IOException | RuntimeException e) {
+            return new KernelLibrary(memory, load(memory, source), source, operators);
+        } catch (RuntimeException e) {
             if (operators != null) {
                 operators.close();
             }
             memory.close();
             throw new IllegalStateException("libtorch does not accept the kernels " + FILES + ": " + e.getMessage(), e);
+        }
+    }
+
+    static PtSymbolBlock load(DeviceMemory memory, KernelSource source) {
+        try {
+            return JniUtils.loadModule(
+                    memory.manager(), new ByteArrayInputStream(KernelArchive.bytes(source)), true, false);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e.getMessage(), e);
         }
     }
 
@@ -206,6 +220,31 @@ public final class KernelLibrary implements AutoCloseable {
         return Optional.ofNullable(operators).map(FusedOperators::source);
     }
 
+    /** Lets a GPU with the stock kernels use {@link Nf4Kernel}. The fused set always allows it, and a CPU ignores this. */
+    public void allowNf4Kernel() {
+        allowNf4Kernel(Nf4Kernel.source());
+    }
+
+    /** Allows the kernel for NF4, with the given source instead of the bundled one. */
+    public void allowNf4Kernel(FusedSource cuda) {
+        if (memory.placement() == Placement.CUDA && nf4Kernel.isEmpty()) {
+            untriedNf4Source = cuda;
+        }
+    }
+
+    /**
+     * Returns the fused kernel for NF4 if it is allowed and works. The first call compiles and tests it.
+     *
+     * @throws IllegalStateException if the GPU reports a fault in that test
+     */
+    public Optional<Nf4Kernel> nf4Kernel() {
+        if (untriedNf4Source != null && Nf4Kernel.isOn(System.getenv().getOrDefault(Nf4Kernel.VARIABLE, ""))) {
+            nf4Kernel = Nf4Kernel.open(this, untriedNf4Source);
+        }
+        untriedNf4Source = null;
+        return nf4Kernel;
+    }
+
     /** The set that this library has: FUSED or STOCK. */
     public TrainSpec.Kernels set() {
         return operators == null ? TrainSpec.Kernels.STOCK : TrainSpec.Kernels.FUSED;
@@ -257,6 +296,7 @@ public final class KernelLibrary implements AutoCloseable {
 
     @Override
     public void close() {
+        nf4Kernel.ifPresent(Nf4Kernel::close);
         module.close();
         if (operators != null) {
             operators.close();

@@ -4,12 +4,15 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.LongStream;
 import org.steelworks.core.model.Nf4Layout;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.Nf4;
+import org.steelworks.gpu.kernel.Kernel;
 import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.kernel.Nf4Kernel;
 import org.steelworks.gpu.kernel.Nf4Levels;
 import org.steelworks.gpu.plan.Nf4Plan;
 import org.steelworks.gpu.tensor.DeviceTensor;
@@ -18,9 +21,10 @@ import org.steelworks.gpu.tensor.TensorScope;
 /**
  * One layer's matmul vector in 4 bits, on a device. See {@code kernels/nf4.ts}. Device thread only.
  *
- * @param arguments the arguments of the kernel that expands it
+ * @param expansion {@code nf4_expand}, or its fused replacement
+ * @param arguments the arguments of that kernel
  */
-record Nf4Matrices(KernelLibrary library, List<DeviceTensor> arguments) implements LayerMatrices {
+record Nf4Matrices(Kernel expansion, List<DeviceTensor> arguments) implements LayerMatrices {
     /**
      * @param stored the vector in its layout. On a device that shares the host's memory, it must outlive the result
      * @param levels see {@link Nf4Levels}
@@ -53,9 +57,13 @@ record Nf4Matrices(KernelLibrary library, List<DeviceTensor> arguments) implemen
                                 part(stored, layout.keptOffset(), layout.bytes()),
                                 layout.keptType(),
                                 layout.keptElements()));
-        long chunk = Nf4Plan.chunkElements(onHost ? TrainSpec.Device.CPU : TrainSpec.Device.CUDA);
+        Optional<Nf4Kernel> fused = library.nf4Kernel();
+        long chunk = fused.isPresent()
+                ? Nf4Kernel.CHUNK_ELEMENTS
+                : Nf4Plan.chunkElements(onHost ? TrainSpec.Device.CPU : TrainSpec.Device.CUDA);
         DeviceTensor steps = owner.own(library.memory().integers(steps(layout, chunk)));
-        return new Nf4Matrices(library, List.of(words, scales, kept, levels, steps));
+        Kernel expansion = fused.map(Nf4Kernel::expansion).orElseGet(() -> library.kernel("nf4_expand"));
+        return new Nf4Matrices(expansion, List.of(words, scales, kept, levels, steps));
     }
 
     private static ByteBuffer part(ByteBuffer stored, long from, long to) {
@@ -92,6 +100,6 @@ record Nf4Matrices(KernelLibrary library, List<DeviceTensor> arguments) implemen
 
     @Override
     public DeviceTensor expand() {
-        return library.kernel("nf4_expand").call(arguments.toArray(DeviceTensor[]::new));
+        return expansion.call(arguments.toArray(DeviceTensor[]::new));
     }
 }

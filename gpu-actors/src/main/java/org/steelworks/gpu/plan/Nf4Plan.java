@@ -15,7 +15,7 @@ public record Nf4Plan(ParameterTable table, TrainSpec.Precision precision) {
     /** A chunk's fp32 levels, and an int32 index for four of them. */
     private static final int CHUNK_BYTES_PER_ELEMENT = 5;
 
-    /** The values that are expanded at a time. A CPU keeps them in its cache, and a GPU needs few launches. */
+    /** The values that the stock kernel expands at a time. A CPU keeps them in its cache, and a GPU needs few launches. */
     public static long chunkElements(TrainSpec.Device device) {
         return device == TrainSpec.Device.CPU ? 1 << 18 : 1 << 25;
     }
@@ -24,7 +24,10 @@ public record Nf4Plan(ParameterTable table, TrainSpec.Precision precision) {
         return layouts().stream().mapToLong(Nf4Layout::bytes).sum();
     }
 
-    /** The largest layer while it is in use. */
+    /**
+     * The largest layer while it is in use, and one chunk of the stock kernel. A GPU's fused kernel needs no chunk, but
+     * any worker may fall back to the stock kernel. Merged adapters use that memory too.
+     */
     public long expansionBytes(TrainSpec.Device device) {
         long elements = layouts().stream()
                 .filter(layout -> layout.blocks() > 0)

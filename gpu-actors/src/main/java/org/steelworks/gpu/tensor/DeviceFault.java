@@ -54,7 +54,7 @@ public record DeviceFault(String text) {
 
     /** Marks this fault as one of the fused kernels, if a kernel can have caused it. */
     public DeviceFault blamingFusedKernels() {
-        return OF_A_KERNEL.matcher(text).find() ? new DeviceFault(text + IN_FUSED_TEST) : this;
+        return OF_A_KERNEL.matcher(text).find() && !blamesFusedKernels() ? new DeviceFault(text + IN_FUSED_TEST) : this;
     }
 
     /** Whether the fused kernels crashed in their test, so that the next process should not try them. */

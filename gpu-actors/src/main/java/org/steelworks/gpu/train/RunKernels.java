@@ -41,6 +41,7 @@ public record RunKernels(KernelLibrary library, Fingerprint fingerprint, Reason 
         Map<String, String> items = items(tested.library(), setup);
         items.put("cuda.self_test", tested.digest().hex());
         try {
+            testNf4Kernel(tested.library(), setup);
             setup.train()
                     .distill()
                     .ifPresent(distill -> items.put(
@@ -52,6 +53,16 @@ public record RunKernels(KernelLibrary library, Fingerprint fingerprint, Reason 
             throw e;
         }
         return new RunKernels(tested.library(), new Fingerprint(items), tested.fallback(), true);
+    }
+
+    /** The base is loaded later. A crash must come now, while a new run can still choose its kernels. */
+    private static void testNf4Kernel(KernelLibrary gpu, RunSetup setup) {
+        if (setup.triesNf4KernelBesideStock()) {
+            gpu.allowNf4Kernel();
+        }
+        if (setup.model().hasNf4Base()) {
+            gpu.nf4Kernel();
+        }
     }
 
     private static SelfTestCase selfTest(RunSetup setup, ModelSpec model) {

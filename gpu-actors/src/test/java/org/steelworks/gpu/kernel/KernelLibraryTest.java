@@ -22,6 +22,12 @@ class KernelLibraryTest {
         }
     }
 
+    @Test
+    void shouldRefuseAnUnknownSettingOfTheKernelForNf4() {
+        assertThat(Stream.of("", "on", "off").map(Nf4Kernel::isOn)).containsExactly(true, true, false);
+        assertThatThrownBy(() -> Nf4Kernel.isOn("0")).hasMessageContaining("STEEL_GPU_NF4_KERNEL must be on or off");
+    }
+
     private static Path resource(String name) throws URISyntaxException {
         return Path.of(KernelLibrary.class.getResource(name).toURI());
     }

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.kernel.Nf4Kernel;
 import org.steelworks.gpu.tensor.CudaBuild;
 import org.steelworks.gpu.tensor.Nvrtc;
 
@@ -48,15 +50,8 @@ class CudaFusedCodeSystemTest {
     @EnumSource
     void theKernelsCompileForEveryCardWithExactOperationsAndNoSharedState(CudaBuild build) {
         Nvrtc compiler = compilerOf(build);
-        // A card uses the oldest build that supports it.
-        List<Integer> cards = IntStream.rangeClosed(50, 121)
-                .filter(card -> CudaBuild.supporting(card).stream().findFirst().equals(Optional.of(build)))
-                .filter(card -> compiler.architectures().contains(card) || card == 103 || card == 121)
-                .boxed()
-                .toList();
-        assertThat(cards)
-                .containsAll(build == CudaBuild.CU126 ? List.of(50, 60, 70, 75, 80, 86, 89, 90) : List.of(100, 120));
-        for (int card : cards) {
+
+        for (int card : cards(build, compiler)) {
             for (String variant : List.of("ALIGNED=1", "ALIGNED=0")) {
                 Nvrtc.Program program =
                         compiler.compile(KernelLibrary.fusedSource().text(), card, variant);
@@ -75,6 +70,44 @@ class CudaFusedCodeSystemTest {
                 assertThat(program.ptx().contains("ld.global.v4")).isEqualTo(variant.endsWith("1"));
             }
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void theKernelForNf4CompilesForEveryCardAndWritesAQuadWithOneInstruction(CudaBuild build) {
+        Nvrtc compiler = compilerOf(build);
+
+        for (int card : cards(build, compiler)) {
+            for (String variant : List.of("ALIGNED=1", "ALIGNED=0")) {
+                Nvrtc.Program program = compiler.compile(Nf4Kernel.source().text(), card, variant);
+
+                assertThat(program.cubin()).startsWith(0x7f, 'E', 'L', 'F');
+                assertThat(violations(program.ptx()))
+                        .as("sm_%d with %s", card, variant)
+                        .isEmpty();
+                assertThat(program.ptx()).contains("mul.rn.f32").doesNotContain(".shared", ".local");
+                if (variant.endsWith("1")) {
+                    assertThat(Pattern.compile("st\\.global\\S+")
+                                    .matcher(program.ptx())
+                                    .results()
+                                    .map(MatchResult::group))
+                            .as("the stores for sm_%d", card)
+                            .containsOnly("st.global.v4.f32", "st.global.v2.u32");
+                }
+            }
+        }
+    }
+
+    /** A card uses the oldest build that supports it. */
+    private static List<Integer> cards(CudaBuild build, Nvrtc compiler) {
+        List<Integer> cards = IntStream.rangeClosed(50, 121)
+                .filter(card -> CudaBuild.supporting(card).stream().findFirst().equals(Optional.of(build)))
+                .filter(card -> compiler.architectures().contains(card) || card == 103 || card == 121)
+                .boxed()
+                .toList();
+        assertThat(cards)
+                .containsAll(build == CudaBuild.CU126 ? List.of(50, 60, 70, 75, 80, 86, 89, 90) : List.of(100, 120));
+        return cards;
     }
 
     @ParameterizedTest

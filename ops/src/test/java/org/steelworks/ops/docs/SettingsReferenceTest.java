@@ -38,6 +38,7 @@ class SettingsReferenceTest {
         page.row(
                 "`STEEL_GPU_PINNING`, `STEEL_GPU_BINDING`",
                 "[Pinned memory, and the CPUs of GPU workers](gpu.md#idle-gpus)");
+        page.row("`STEEL_GPU_NF4_KERNEL`", "`off` turns off [the fused kernel for NF4](gpu.md#the-kernel-for-nf4)");
         page.row("`STEEL_JAVA_HOME`, `STEEL_JVM_FLAGS`", "The Java installation, and additional JVM flags");
         page.row("`HF_HOME`, `HF_TOKEN` and others", "[Model downloads](hub.md#settings)");
         for (String module : List.of("cluster-core", "ops/node", "ops/run")) {

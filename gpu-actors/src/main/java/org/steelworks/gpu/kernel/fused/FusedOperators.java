@@ -128,7 +128,7 @@ public final class FusedOperators implements AutoCloseable {
                 case LONG -> parameters.putLong(arguments[i]);
                 case FLOAT -> parameters.putFloat((float) Double.longBitsToDouble(arguments[i]));
                 case BOOL -> parameters.put((byte) arguments[i]);
-                case IN, OUT, ROW_IN, ROW_OUT -> {
+                case IN, OUT, ROW_IN, ROW_OUT, WORDS -> {
                     boolean perRow = parameter.type() == Type.ROW_IN || parameter.type() == Type.ROW_OUT;
                     TensorView tensor = view(arguments[i], perRow, kernel, parameter);
                     tensor.write(parameters);
@@ -144,18 +144,20 @@ public final class FusedOperators implements AutoCloseable {
 
     private TensorView view(long tensor, boolean perRow, Signature kernel, Parameter parameter) {
         int dtype = query(TorchInterface::getDtype, tensor).getInt(0);
-        boolean bf16 = !perRow && dtype == TorchInterface.dtypeBfloat16();
+        boolean words = parameter.type() == Type.WORDS;
+        // A kernel addresses words as it addresses bf16 values.
+        boolean twoBytes = !perRow && dtype == (words ? TorchInterface.dtypeInt16() : TorchInterface.dtypeBfloat16());
         if (query(TorchInterface::getDeviceType, tensor).getInt(0) != TorchInterface.deviceTypeCuda()
-                || !(bf16 || dtype == TorchInterface.dtypeFloat32())) {
+                || !(twoBytes || (!words && dtype == TorchInterface.dtypeFloat32()))) {
             throw new IllegalArgumentException("the argument " + parameter.name() + " of the kernel " + kernel.name()
-                    + " must be on the GPU, in " + (perRow ? "fp32" : "fp32 or bf16"));
+                    + " must be on the GPU, in " + (words ? "int16" : perRow ? "fp32" : "fp32 or bf16"));
         }
         int dimensions = query(TorchInterface::getDim, tensor).getInt(0);
         return TensorView.of(
                 query(TorchInterface::getDataPtr, tensor).getLong(0),
                 query(TorchInterface::getSizes, tensor).getPointer(0).getLongArray(0, dimensions),
                 query(TorchInterface::getStrides, tensor).getPointer(0).getLongArray(0, dimensions),
-                bf16);
+                twoBytes);
     }
 
     private interface Property {

@@ -11,7 +11,7 @@ import org.steelworks.core.digest.Sha256;
 /**
  * The CUDA source of the fused kernels. The signatures in it define their operators.
  *
- * @param text the files of the resource folder {@code fused} that end in {@code .cu}, joined
+ * @param text {@code device.cu} and a file of kernels from the resource folder {@code fused}, joined
  */
 public record FusedSource(String text) {
     private static final Pattern SIGNATURE = Pattern.compile("(?m)^(ROW|QUAD)_KERNEL (\\w+)\\(([^)]*)\\)");
@@ -22,6 +22,7 @@ public record FusedSource(String text) {
         OUT,
         ROW_IN,
         ROW_OUT,
+        WORDS,
         LONG,
         FLOAT,
         BOOL;
@@ -37,7 +38,7 @@ public record FusedSource(String text) {
         /** The type in libtorch's schemas. A tensor that is written needs a name for its aliases. */
         String inSchema(int position) {
             return switch (this) {
-                case IN, ROW_IN -> "Tensor";
+                case IN, ROW_IN, WORDS -> "Tensor";
                 case OUT, ROW_OUT -> "Tensor(a" + position + "!)";
                 case LONG -> "int";
                 case FLOAT -> "float";

@@ -74,6 +74,8 @@ final class TorchInterface {
 
     static native int dtypeBfloat16();
 
+    static native int dtypeInt16();
+
     static native int deviceTypeCuda();
 
     static native int getDtype(long tensor, Pointer out);

@@ -59,7 +59,7 @@ final class GpuFaults {
 
     /** Returns why the slot's process must take the stock kernels instead of choosing, or an empty reason. */
     Reason fallback(RunSetup setup) {
-        return setup.run().equals(fusedCrashRun) && setup.kernels() == TrainSpec.Kernels.AUTO
+        return setup.run().equals(fusedCrashRun) && setup.train().kernels() == TrainSpec.Kernels.AUTO
                 ? fusedCrash
                 : Reason.NONE;
     }

@@ -15,7 +15,6 @@ import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.SlotClaim;
-import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.node.process.WorkerActor.Command;
 import org.steelworks.ops.transfer.copy.RunCopies;
 
@@ -272,7 +271,7 @@ final class SlotRun {
 
     private RunSetup setup() {
         RunSetup setup = claim.usesCopies() ? copies.withLocalPaths(claim.setup()) : claim.setup();
-        return fallback().isEmpty() ? setup : setup.withKernels(TrainSpec.Kernels.STOCK);
+        return fallback().isEmpty() ? setup : setup.withoutFusedKernels();
     }
 
     private Reason fallback() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reason.ReasonCode;
@@ -60,6 +61,19 @@ class GpuFaultsTest {
                 .contains("the fused kernels failed", "misaligned address");
         assertThat(new DeviceFault(ECC).blamingFusedKernels().blamesFusedKernels())
                 .isFalse();
+    }
+
+    @Test
+    void aCrashInTheTestOfTheKernelForNf4CostsARunWithTheStockKernelsThatKernel() {
+        DeviceFault crash = new DeviceFault("CUDA error: misaligned address").blamingFusedKernels();
+        RunSetup stock = setup("a", TrainSpec.Device.CUDA).withArithmetic(Arithmetic.V4);
+
+        recordFault(crash.text(), "a", 0);
+
+        assertThat(crash.blamingFusedKernels()).isEqualTo(crash);
+        assertThat(stock.kernels()).isEqualTo(TrainSpec.Kernels.STOCK);
+        assertThat(faults.fallback(stock).english()).contains("misaligned address");
+        assertThat(stock.withoutFusedKernels().train().kernels()).isEqualTo(TrainSpec.Kernels.STOCK);
     }
 
     private void recordFault(String error, String run, int minute) {

@@ -52,15 +52,20 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
             TrainSpec.Kernels kernels,
             boolean nf4) {
         public static Settings of(RunSpec.Training run) {
+            ModelSpec model = run.model().spec();
+            boolean nf4 =
+                    model.hasNf4Base() && run.objective().dpo().reference().isEmpty();
+            // The scorer takes the stock kernels by itself if the reference always needs the general block. The
+            // recipe's
+            // value then decides only how NF4 is expanded.
+            boolean forcesStock =
+                    model.needsGeneralBlock(run.data().sequenceLength()) && !(nf4 && model.needsGeneralBlock(1));
             return new Settings(
                     run.train().device(),
                     run.train().precision(),
                     run.cluster().threadsPerWorker(),
-                    run.model().spec().needsGeneralBlock(run.data().sequenceLength())
-                            ? TrainSpec.Kernels.STOCK
-                            : run.train().kernels(),
-                    run.model().spec().hasNf4Base()
-                            && run.objective().dpo().reference().isEmpty());
+                    forcesStock ? TrainSpec.Kernels.STOCK : run.train().kernels(),
+                    nf4);
         }
 
         /** A run that has lost its encoded examples scores them again with the kernels of its oldest checkpoint. Blocks on disk I/O. */
@@ -138,8 +143,13 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
         try (KernelLibrary cpu = KernelLibrary.open()) {
             // The reference may be of another family than the run's model.
             TrainSpec.Kernels requested = model.needsGeneralBlock(1) ? TrainSpec.Kernels.STOCK : settings.kernels();
-            return TestedKernels.open(cpu, requested, SelfTestCase.ofScorer(model, settings.precision()), null)
+            KernelLibrary gpu = TestedKernels.open(
+                            cpu, requested, SelfTestCase.ofScorer(model, settings.precision()), null)
                     .library();
+            if (model.needsGeneralBlock(1) && settings.kernels() == TrainSpec.Kernels.AUTO) {
+                gpu.allowNf4Kernel();
+            }
+            return gpu;
         }
     }
 
