@@ -1,5 +1,6 @@
 package org.steelworks.gpu.train;
 
+import com.sun.jna.Native;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
@@ -39,6 +40,7 @@ import org.steelworks.gpu.tensor.FlatVectors;
  */
 public final class RolloutCount {
     private static final int SAMPLED_ROWS = 200;
+    private static final int TIMED_FILLS = 12;
 
     /** A process compiles its vector loops once it has sampled about a thousand rows. */
     private static final int WARM_UP_ROWS = 3000;
@@ -131,12 +133,25 @@ public final class RolloutCount {
                 "decode",
                 counter.apply(() -> decoder.decodeStep(new int[rows], weights, caches, rows, logits, () -> false)));
         caches.forEach(KvCache::close);
+        counts.put("copy_seconds", fillSeconds(logits));
         counts.put("rows", rows);
         counts.put("completions", grpo.completions());
         counts.put("new_tokens", grpo.newTokens());
         counts.put(
                 "read_bytes", weights.base().bytes() + rows * decoder.decoding().cacheBytes(position));
         counts.put("sampling_threads", setup.threads());
+    }
+
+    /** The stand-in copies the logits to the host by filling their buffer. That time is no part of the launches. */
+    private static double fillSeconds(ByteBuffer logits) {
+        ThreadMXBean clock = ManagementFactory.getThreadMXBean();
+        long fastestNs = Long.MAX_VALUE;
+        for (int i = 0; i < TIMED_FILLS; i++) {
+            long startNs = clock.getCurrentThreadCpuTime();
+            Native.getDirectBufferPointer(logits).clear(logits.capacity());
+            fastestNs = Math.min(fastestNs, clock.getCurrentThreadCpuTime() - startNs);
+        }
+        return fastestNs / 1e9;
     }
 
     private void countTraining(

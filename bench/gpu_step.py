@@ -201,13 +201,14 @@ def generation(counts: Json, rate: Rates) -> Json:
     """Computes the time in which a batch of answers is generated. Sampling is assumed to scale with its threads."""
     rows, tokens = counts["rows"], counts["new_tokens"]
     sampling = rows * counts["sampling_seconds"] / min(rows, counts["sampling_threads"]) / rate["host_speedup"]
-    decoding = forward_seconds(counts["decode"], counts["read_bytes"], rate) + sampling
+    launches = counts["decode"] | {"host_seconds": counts["decode"]["host_seconds"] - counts["copy_seconds"]}
+    decoding = forward_seconds(launches, counts["read_bytes"], rate) + sampling
     seconds = rows / counts["completions"] * forward_seconds(counts["prefill"], 0, rate) + tokens * decoding
     decode = Report(counts["decode"]["report"])
     return {
         "rows": rows,
         "launches": round(decode.total("^launches of ")),
-        "host_seconds": counts["decode"]["host_seconds"],
+        "host_seconds": launches["host_seconds"],
         "sampling_seconds": rows * counts["sampling_seconds"],
         "sampling_threads": counts["sampling_threads"],
         "peak_gpu_gib": decode.values["peak device bytes"] / 2**30,
