@@ -130,6 +130,11 @@ public enum Arithmetic {
         return isAtLeast(V7);
     }
 
+    /** Whether the LM head's chunks on a GPU have fewer rows for a large vocabulary. */
+    public boolean boundsGpuLogits() {
+        return isAtLeast(V7);
+    }
+
     /** Whether a job's new fine-tuning run has the validation rule {@code pooled} by default. */
     public boolean poolsValidation() {
         return isAtLeast(V7);

@@ -77,7 +77,9 @@ public final class FingerprintItems {
             items.put("kernels.nf4", equivalences.name(library.source(), List.of("nf4_expand", "nf4_words")));
         }
         arithmetic.recordIn(items);
-        items.put("head.chunk_rows", Integer.toString(Head.chunkRows(model.vocabSize(), library, train.precision())));
+        items.put(
+                "head.chunk_rows",
+                Integer.toString(Head.chunkRows(model.vocabSize(), library, train.precision(), arithmetic)));
         items.put("gradient.squares", GradientMean.SQUARES_ORDER);
         items.put("precision", train.precision().key());
         items.put("micro_batch", train.microBatch() + "x" + length);

@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
@@ -31,17 +32,21 @@ final class Head {
      */
     private static final int CUDA_ROWS = 4096;
 
+    /** Limits a chunk's fp32 logits on a GPU to 2.5 GiB. Vocabularies of up to 163,840 tokens keep all rows. */
+    private static final long CUDA_CHUNK_ELEMENTS = 640L << 20;
+
     /** The number of rows per chunk. It affects the summation order, so it is part of the fingerprint. */
-    static int chunkRows(int vocabSize, KernelLibrary library, TrainSpec.Precision precision) {
+    static int chunkRows(int vocabSize, KernelLibrary library, TrainSpec.Precision precision, Arithmetic arithmetic) {
         // The fused kernels keep logits in bf16, so twice the rows take less memory than a chunk of the stock kernels.
         boolean narrow = library.fused().isPresent() && precision == TrainSpec.Precision.BF16_MIXED;
-        return (narrow ? 2 : 1) * chunkRows(vocabSize, library.memory().placement());
+        return (narrow ? 2 : 1) * chunkRows(vocabSize, library.memory().placement(), arithmetic);
     }
 
     /** The number of rows per chunk of the stock kernels, for which memory is planned. */
-    static int chunkRows(int vocabSize, Placement placement) {
+    static int chunkRows(int vocabSize, Placement placement, Arithmetic arithmetic) {
         if (placement == Placement.CUDA) {
-            return CUDA_ROWS;
+            int fitting = Integer.highestOneBit((int) (CUDA_CHUNK_ELEMENTS / vocabSize));
+            return arithmetic.boundsGpuLogits() ? Math.max(MIN_ROWS, Math.min(CUDA_ROWS, fitting)) : CUDA_ROWS;
         }
         int rows = CHUNK_ELEMENTS / vocabSize / MIN_ROWS * MIN_ROWS;
         return Math.max(MIN_ROWS, Math.min(MAX_ROWS, rows));
@@ -84,7 +89,7 @@ final class Head {
             DeviceTensor dims,
             DeviceTensor eps,
             DeviceTensor narrow,
-            TrainSpec.Precision precision) {
+            int chunkRows) {
         this.library = library;
         this.weightCast = weightCast;
         this.memory = library.memory();
@@ -92,7 +97,7 @@ final class Head {
         this.eps = eps;
         this.narrow = narrow;
         this.norm = library.kernel("head_norm");
-        this.chunkRows = chunkRows(spec.vocabSize(), library, precision);
+        this.chunkRows = chunkRows;
         this.gainOffset = spec.blocks().gainOffset();
         this.logitDivisor = spec.blocks().multipliers().logitDivisor();
     }

@@ -62,7 +62,7 @@ final class Network implements AutoCloseable {
                 dims,
                 eps,
                 constants.own(memory.integers(weightCast.isMixedPrecision() ? 1 : 0)),
-                precision);
+                Head.chunkRows(spec.vocabSize(), library, precision, arithmetic));
         this.embeddingForward = library.kernel("embedding_forward");
         this.embeddingBackward = library.kernel("embedding_backward");
     }

@@ -39,13 +39,13 @@ public final class SteelDecoder implements AutoCloseable {
      * Returns the number of tokens per chunk in the chunked LM head of the stock kernels. It affects numerics, so it is part of
      * the run's fingerprint.
      */
-    public static int headChunkRows(int vocabSize, TrainSpec.Device device) {
-        return Head.chunkRows(vocabSize, Placement.of(device));
+    public static int headChunkRows(int vocabSize, TrainSpec.Device device, Arithmetic arithmetic) {
+        return Head.chunkRows(vocabSize, Placement.of(device), arithmetic);
     }
 
-    /** Like {@link #headChunkRows(int, TrainSpec.Device)}, for a library that may have the fused kernels. */
+    /** The tokens per chunk in a new run, for a library that may have the fused kernels. */
     public static int headChunkRows(int vocabSize, KernelLibrary library, TrainSpec.Precision precision) {
-        return Head.chunkRows(vocabSize, library, precision);
+        return Head.chunkRows(vocabSize, library, precision, Arithmetic.NEWEST);
     }
 
     private final Network network;

@@ -154,7 +154,8 @@ public final class RunDevice implements AutoCloseable {
     }
 
     private static void requireGpuMemory(RunSetup setup) {
-        int chunkRows = SteelDecoder.headChunkRows(setup.model().vocabSize(), TrainSpec.Device.CUDA);
+        int chunkRows =
+                SteelDecoder.headChunkRows(setup.model().vocabSize(), TrainSpec.Device.CUDA, setup.arithmetic());
         new TrainingFit(
                         ParameterTable.of(setup.model()),
                         setup.train(),
@@ -258,7 +259,7 @@ public final class RunDevice implements AutoCloseable {
     private GradientPool createGradientPool(RunSetup setup) {
         ParameterTable table = decoder.table();
         TrainSpec train = setup.train();
-        int chunkRows = SteelDecoder.headChunkRows(setup.model().vocabSize(), train.device());
+        int chunkRows = SteelDecoder.headChunkRows(setup.model().vocabSize(), train.device(), setup.arithmetic());
         return new GradientPool(
                 decoder,
                 roots,

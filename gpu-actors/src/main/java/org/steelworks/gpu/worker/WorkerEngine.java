@@ -239,7 +239,7 @@ public final class WorkerEngine implements AutoCloseable {
                 setup.sequenceLength(),
                 setup.objective(),
                 SteelDecoder.headChunkRows(
-                        setup.model().vocabSize(), setup.train().device()),
+                        setup.model().vocabSize(), setup.train().device(), setup.arithmetic()),
                 SystemMemory.limit());
         if (!refusal.isEmpty()) {
             throw new Refusal(refusal);
@@ -265,7 +265,7 @@ public final class WorkerEngine implements AutoCloseable {
                             setup.sequenceLength(),
                             setup.objective(),
                             SteelDecoder.headChunkRows(
-                                    setup.model().vocabSize(), setup.train().device()),
+                                    setup.model().vocabSize(), setup.train().device(), setup.arithmetic()),
                             SystemMemory.limit(),
                             runDevice.initialFreeBytes()),
                     dependencies.overlapsUpdates(setup)

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.example.MarkedToken;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.LayerType;
@@ -294,8 +295,29 @@ class TrainingSizesTest {
     @ParameterizedTest
     @CsvSource({"23, 1024", "16384, 1024", "16385, 768", "21846, 512", "32768, 512", "32769, 256", "151936, 256"})
     void shouldKeepTheRowsOfTheHeadsChunks(int vocabSize, int rows) {
-        assertThat(SteelDecoder.headChunkRows(vocabSize, TrainSpec.Device.CPU)).isEqualTo(rows);
-        assertThat(SteelDecoder.headChunkRows(vocabSize, TrainSpec.Device.CUDA)).isEqualTo(4096);
+        assertThat(SteelDecoder.headChunkRows(vocabSize, TrainSpec.Device.CPU, Arithmetic.V6))
+                .isEqualTo(rows);
+        assertThat(SteelDecoder.headChunkRows(vocabSize, TrainSpec.Device.CPU, Arithmetic.V7))
+                .isEqualTo(rows);
+    }
+
+    /** The fp32 logits of a new run's chunk take at most 2.5 GiB, unless that leaves fewer than 256 rows. */
+    @ParameterizedTest
+    @CsvSource({
+        "23, 4096",
+        "151936, 4096",
+        "163840, 4096",
+        "163841, 2048",
+        "262144, 2048",
+        "327681, 1024",
+        "16777216, 256"
+    })
+    void shouldSizeAGpusChunksByTheVocabularyOnlyInNewRuns(int vocabSize, int rows) {
+        for (Arithmetic version : Arithmetic.values()) {
+            assertThat(SteelDecoder.headChunkRows(vocabSize, TrainSpec.Device.CUDA, version))
+                    .as("%s", version)
+                    .isEqualTo(version == Arithmetic.V7 ? rows : 4096);
+        }
     }
 
     /** The bits of stored runs depend on this threshold. Two examples share one token, of 32 or 33. */

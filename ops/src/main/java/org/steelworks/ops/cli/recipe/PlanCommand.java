@@ -149,7 +149,8 @@ public final class PlanCommand implements Callable<Integer> {
         TokenDescription tokens = new ShardCheck(resolved, dir).tokens() instanceof RunTokens.FromShards found
                 ? found.description()
                 : null;
-        Workload workload = Workload.of(run);
+        Workload workload =
+                dir == null ? Workload.of(run) : Workload.of(run).withArithmetic(TuningRun.firstArithmetic(run, dir));
         Optional<GpuBudget> gpu = run.train().device() == TrainSpec.Device.CUDA ? gpu() : Optional.empty();
         boolean encoded = dir != null && run.kind().isFineTuning() && run.fork() == null;
         SourceEpochs epochs = encoded ? TuningRun.passes(run, dir) : RecipeEpochs.of(resolved, workload);

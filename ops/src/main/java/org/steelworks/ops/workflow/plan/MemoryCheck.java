@@ -35,7 +35,7 @@ public record MemoryCheck(List<String> shortages, List<String> warnings) {
                         hostBytes(run, workload, gpu, layout.workers(), layout.workersOnHost()),
                         available)
                 .ifPresent(shortages::add);
-        gpu.flatMap(WorkerNeeds.onGpu(run, workload.maxLength())::shortageMessage)
+        gpu.flatMap(WorkerNeeds.onGpu(run, workload.arithmetic(), workload.maxLength())::shortageMessage)
                 .ifPresent(shortages::add);
         List<String> warnings = new ArrayList<>();
         packedRollouts(plan, run, workload).ifPresent(warnings::add);
@@ -110,6 +110,7 @@ public record MemoryCheck(List<String> shortages, List<String> warnings) {
             RunSpec.Training run, Workload workload, Optional<GpuBudget> gpu, int workers, int localWorkers) {
         MemoryPlan worker = WorkerNeeds.of(
                         run,
+                        workload.arithmetic(),
                         workers,
                         workload.maxLength(),
                         gpu.map(GpuBudget::freeBytes).orElse(0L))

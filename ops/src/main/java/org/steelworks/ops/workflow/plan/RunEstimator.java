@@ -69,7 +69,7 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
         TrainSpec train = run.train();
         int replicas = Math.min(run.cluster().replicas(), workers);
         long freeGpuBytes = gpu.map(GpuBudget::freeBytes).orElse(0L);
-        WorkerNeeds needs = WorkerNeeds.of(run, workers, workload.maxLength(), freeGpuBytes);
+        WorkerNeeds needs = WorkerNeeds.of(run, workload.arithmetic(), workers, workload.maxLength(), freeGpuBytes);
         boolean lora = table.spec().hasLora();
         int sequenceLength = run.data().sequenceLength();
         long rows = (long) train.globalBatch() * run.traits().sequencesPerSample();
@@ -124,11 +124,14 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
                 needs.leaves(),
                 workers > 1
                         ? afterWorkerLoss(
-                                workers, needs, WorkerNeeds.of(run, workers - 1, workload.maxLength(), freeGpuBytes))
+                                workers,
+                                needs,
+                                WorkerNeeds.of(
+                                        run, workload.arithmetic(), workers - 1, workload.maxLength(), freeGpuBytes))
                         : null,
                 network == null
                         ? null
-                        : afterMachineLoss(run, layout.withoutOneMachine(), probe, network, freeGpuBytes),
+                        : afterMachineLoss(run, workload, layout.withoutOneMachine(), probe, network, freeGpuBytes),
                 network == null ? null : traffic(run, network, probe),
                 scaling,
                 throughput,
@@ -259,6 +262,7 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
     /** @param probe null if this machine cannot run the recipe, which also makes its memory irrelevant */
     private PlanReport.OneMachineFewer afterMachineLoss(
             RunSpec.Training run,
+            Workload workload,
             WorkerLayout remaining,
             ThroughputProbe probe,
             NetworkPlan network,
@@ -267,7 +271,7 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
         long machineBytes = hostMemoryGib == null ? localBytes : (long) Math.ceil(hostMemoryGib * (1L << 30));
         RankPlan ranks = remaining.ranks(
                 run,
-                WorkerNeeds.reported(run, machineBytes, freeGpuBytes),
+                WorkerNeeds.reported(run, workload.arithmetic(), machineBytes, freeGpuBytes),
                 probe == null ? 0 : probe.plan(remaining, network).leafSeconds());
         TrafficPlan traffic = remaining.traffic(run, ranks);
         return new PlanReport.OneMachineFewer(

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -104,6 +105,56 @@ class CudaStepCountSystemTest {
                 "/generation/tokens_per_second",
                 16 * 64 / step.requiredAt("/part_seconds/generation").asDouble());
         assertThat(step.requiredAt("/generation/launches").asInt()).isPositive();
+    }
+
+    @Test
+    void shouldCountPackedExamplesWithAWindowAndATeacher(@TempDir Path folder) throws Exception {
+        Path recipe = recipe(
+                folder,
+                """
+                kind: sft
+                data: {train: [{path: rows}], sequence_length: 256, packing: apart}
+                distill: {teacher: model}
+                """);
+        Files.writeString(
+                Files.createDirectory(folder.resolve("student")).resolve("config.json"),
+                """
+                {"model_type": "mistral", "vocab_size": 32000, "hidden_size": 128, "intermediate_size": 128,
+                 "num_hidden_layers": 1, "num_attention_heads": 2, "num_key_value_heads": 2, "sliding_window": 48}
+                """);
+
+        JsonNode step = count(folder, "--recipe=" + recipe, "--model=student", "--host-speedup=2")
+                .required("student");
+
+        // 16 examples in one layer with 2 heads of 64. The window hides a triangle with sides of 16 in each.
+        double student = 16 * 2 * 64 * (64 * 64 - 16 * 16) / 1e12;
+        assertCount(step, "/attention_backward_tflop", 5 * student);
+        // Only the 1,012 tokens with a target are computed. The teacher has no backward pass.
+        double teacherWeights = 32000 * 1024 + 2 * (4 * 1024 * 1024 + 3 * 1024 * 4096);
+        double studentWeights = 32000 * 128 + 7 * 128 * 128;
+        assertCount(step, "/matmul_tflop", 1012 * (2 * teacherWeights + 6 * studentWeights) / 1e12);
+        assertCount(step, "/assumptions/host_speedup", 2);
+    }
+
+    @Test
+    void shouldHoldHalfTheLogitsOfALargeVocabularyInANewRun(@TempDir Path folder) throws Exception {
+        Path recipe = recipe(folder, "kind: sft\ndata: {train: [{path: rows}], sequence_length: 1024}");
+        Files.writeString(
+                folder.resolve("model/config.json"),
+                """
+                {"model_type": "llama", "vocab_size": 262144, "hidden_size": 64, "intermediate_size": 64,
+                 "num_hidden_layers": 1, "num_attention_heads": 1}
+                """);
+        String[] options = {"--recipe=" + recipe, "--set=train.kernels=stock", "--host-speedup=1", "--arithmetic=6"};
+
+        double stored = count(folder, options).required("peak_gpu_gib").asDouble();
+        double fresh = count(folder, Arrays.copyOf(options, 3))
+                .required("peak_gpu_gib")
+                .asDouble();
+
+        // A chunk's logits exist in fp32 and in bf16.
+        assertThat(stored).isGreaterThan(6);
+        assertThat(fresh).isBetween(3.0, 0.6 * stored);
     }
 
     private static Path recipe(Path folder, String sections) throws IOException {

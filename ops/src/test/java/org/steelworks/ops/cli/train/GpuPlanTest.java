@@ -7,17 +7,21 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.example.RowsProgress;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.ops.cli.SparseModel;
 import org.steelworks.ops.cli.Steel;
+import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.finetune.Workload;
 import org.steelworks.ops.run.plan.GpuStepTimeEstimate;
 import org.steelworks.ops.run.plan.SharedMemoryFolder;
@@ -136,6 +140,43 @@ class GpuPlanTest {
         assertThat(Steel.expectFailure(plan)).contains("lora.base=nf4");
         plan[6] = "--set=lora.base=nf4";
         Steel.ok(plan);
+    }
+
+    @Test
+    void shouldPlanHalfTheLogitsOfALargeVocabularyUnlessAnEarlierReleaseBeganTheRun() throws IOException {
+        SparseModel.write(
+                Files.createDirectory(folder.resolve("small")).resolve("model"),
+                """
+                {"model_type": "llama", "vocab_size": 262144, "hidden_size": 16, "intermediate_size": 16,
+                 "num_hidden_layers": 1, "num_attention_heads": 2}
+                """);
+        Files.copy(folder.resolve("rows.jsonl"), folder.resolve("small/rows.jsonl"));
+        Path recipe = Files.move(recipe("sft", ""), folder.resolve("small/recipe.yaml"));
+        List<String> settings = List.of("train.micro_batch=8", "data.sequence_length=1024");
+        RunSpec.Training run = RunRecipes.reader()
+                .read(recipe, new Overrides(settings, Map.of()))
+                .training();
+        Map<Arithmetic, Long> activations = new EnumMap<>(Arithmetic.class);
+
+        for (Arithmetic release : List.of(Arithmetic.V6, Arithmetic.NEWEST)) {
+            Path dir = Files.createDirectory(folder.resolve(release.name()));
+            TuningRun.prepare(run, dir, release, RowsProgress.NONE, null);
+            JsonNode plan = Steel.json(
+                    "plan",
+                    recipe,
+                    "--set=" + settings.get(0),
+                    "--set=" + settings.get(1),
+                    "--dir=" + dir,
+                    "--gpu-memory=80",
+                    "--json");
+            activations.put(
+                    release,
+                    plan.requiredAt("/device_memory_per_worker/activations").asLong());
+        }
+
+        // 2,048 rows of logits, in fp32 and in bf16.
+        assertThat(activations.get(Arithmetic.V6) - activations.get(Arithmetic.NEWEST))
+                .isEqualTo(3 * GIB);
     }
 
     @Test

@@ -3,6 +3,7 @@ package org.steelworks.ops.run.finetune;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunSpec;
@@ -22,6 +23,8 @@ import org.steelworks.gpu.plan.ThroughputPlan.ComputedFractions;
  * @param computed the fraction of the padded positions that is computed
  * @param samples the sample count of each fine-tuning source; empty if the examples were not encoded
  * @param sampled the answers that a student samples for its teacher, or null if it samples none
+ * @param examples the mean number of separate sequences in a micro-batch. A packed row has several
+ * @param arithmetic the run's version, which is that of a new run by default
  */
 public record Workload(
         long steps,
@@ -31,7 +34,9 @@ public record Workload(
         int validationBatches,
         ComputedFractions computed,
         List<Long> samples,
-        Sampled sampled) {
+        Sampled sampled,
+        double examples,
+        Arithmetic arithmetic) {
     /**
      * The answers that one micro-batch samples, if none ends early.
      *
@@ -58,7 +63,28 @@ public record Workload(
                 onPolicy(run)
                         .map(distill ->
                                 sampled(run, distill, run.train().microBatch(), length - distill.newTokens(), false))
-                        .orElse(null));
+                        .orElse(null),
+                rowsPerMicroBatch(run),
+                Arithmetic.NEWEST.forNewRun(run));
+    }
+
+    /** Returns the workload of a stored run with this version. */
+    public Workload withArithmetic(Arithmetic stored) {
+        return new Workload(
+                steps,
+                length,
+                maxLength,
+                validationLength,
+                validationBatches,
+                computed,
+                samples,
+                sampled,
+                examples,
+                stored);
+    }
+
+    private static double rowsPerMicroBatch(RunSpec.Training run) {
+        return (double) run.train().microBatch() * run.traits().sequencesPerSample();
     }
 
     /**
@@ -92,8 +118,20 @@ public record Workload(
         ComputedFractions computed = run.kind().hasPairs()
                 ? sharedPromptFractions(run, length, rows.meanPromptTokens(), rows.meanAnswerTokens())
                 : sftFractions(run, length, rows);
+        double examplesPerRow = run.examples().packed()
+                ? rows.expectedMaxLength(1) / rows.sftTokens().meanTokens()
+                : 1;
         Workload given = new Workload(
-                steps, length, maxLength, validationLength, validationBatches, computed, rows.sourceRows(), null);
+                steps,
+                length,
+                maxLength,
+                validationLength,
+                validationBatches,
+                computed,
+                rows.sourceRows(),
+                null,
+                rowsPerMicroBatch(run) * examplesPerRow,
+                Arithmetic.NEWEST.forNewRun(run));
         return onPolicy(run)
                 .map(distill -> given.withSampledAnswers(run, distill, rows, validation))
                 .orElse(given);
@@ -118,7 +156,7 @@ public record Workload(
         Sampled answers = sampled(
                 run,
                 distill,
-                microBatch * (run.examples().packed() ? rows.expectedMaxLength(1) / counts.meanTokens() : 1),
+                examples,
                 (int) Math.round(counts.meanTokens() - counts.meanTargets()),
                 !validation.isEmpty() && validation.sftTokens().meanTargets() == 0);
         int limit = run.data().sequenceLength();
@@ -138,7 +176,9 @@ public record Workload(
                         (computed.layers() * givenPositions + promptPositions + answerPositions) / positions,
                         (computed.head() * givenPositions + answerPositions) / positions),
                 samples,
-                answers);
+                answers,
+                examples,
+                arithmetic);
     }
 
     private static boolean validates(RunSpec.Training run) {

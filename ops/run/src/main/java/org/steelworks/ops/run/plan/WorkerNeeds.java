@@ -1,5 +1,6 @@
 package org.steelworks.ops.run.plan;
 
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.WorkerMemory;
 import org.steelworks.core.model.HostPlan;
 import org.steelworks.core.model.ParameterTable;
@@ -20,14 +21,20 @@ import org.steelworks.gpu.tensor.Placement;
  * @param device null for a run on CPUs
  */
 public record WorkerNeeds(int leaves, MemoryPlan host, DevicePlan device) {
+    /** The needs of a new run. */
+    public static WorkerNeeds of(RunSpec.Training run, int workers, int sequenceLength, long deviceBytes) {
+        return of(run, Arithmetic.NEWEST.forNewRun(run), workers, sequenceLength, deviceBytes);
+    }
+
     /**
      * @param sequenceLength the longest sequence length
      * @param deviceBytes a GPU's memory, or 0 if unknown
      */
-    public static WorkerNeeds of(RunSpec.Training run, int workers, int sequenceLength, long deviceBytes) {
+    public static WorkerNeeds of(
+            RunSpec.Training run, Arithmetic arithmetic, int workers, int sequenceLength, long deviceBytes) {
         ParameterTable table = ParameterTable.of(run.model().spec());
         TrainSpec train = run.train();
-        int headChunkRows = SteelDecoder.headChunkRows(table.spec().vocabSize(), train.device());
+        int headChunkRows = SteelDecoder.headChunkRows(table.spec().vocabSize(), train.device(), arithmetic);
         int leaves = (train.leaves() - 1) / workers + 1;
         MemoryPlan host = MemoryPlan.of(
                 table,
@@ -60,10 +67,11 @@ public record WorkerNeeds(int leaves, MemoryPlan host, DevicePlan device) {
     }
 
     /** What a worker of the run would report. A size of 0 means unknown. */
-    public static WorkerMemory reported(RunSpec.Training run, long machineBytes, long deviceBytes) {
+    public static WorkerMemory reported(
+            RunSpec.Training run, Arithmetic arithmetic, long machineBytes, long deviceBytes) {
         ParameterTable table = ParameterTable.of(run.model().spec());
         int headChunkRows =
-                SteelDecoder.headChunkRows(table.spec().vocabSize(), run.train().device());
+                SteelDecoder.headChunkRows(table.spec().vocabSize(), run.train().device(), arithmetic);
         return MemoryRule.workerMemory(
                 table,
                 run.train(),
@@ -74,10 +82,15 @@ public record WorkerNeeds(int leaves, MemoryPlan host, DevicePlan device) {
                 deviceBytes);
     }
 
-    /** The GPU memory requirements of any worker of the run, for sequences of up to {@code sequenceLength} tokens. */
+    /** The GPU memory requirements of any worker of a new run, for sequences of up to {@code sequenceLength} tokens. */
     public static TrainingFit onGpu(RunSpec.Training run, int sequenceLength) {
+        return onGpu(run, Arithmetic.NEWEST.forNewRun(run), sequenceLength);
+    }
+
+    /** The same for a run with this version. */
+    public static TrainingFit onGpu(RunSpec.Training run, Arithmetic arithmetic, int sequenceLength) {
         ParameterTable table = ParameterTable.of(run.model().spec());
-        int headChunkRows = SteelDecoder.headChunkRows(table.spec().vocabSize(), TrainSpec.Device.CUDA);
+        int headChunkRows = SteelDecoder.headChunkRows(table.spec().vocabSize(), TrainSpec.Device.CUDA, arithmetic);
         return new TrainingFit(table, run.train(), sequenceLength, run.objective(), headChunkRows);
     }
 
