@@ -130,3 +130,23 @@ def block_step(
     y = self.block_project(results[0].reshape(R, -1), weights, adapter, plan, True, factors, dims)[0]
     branch = self.block_norm(y, self.block_part(small, plan, POST_NORM), factors).view(R, 1, -1)
     return [torch.add(h_R1D, branch, alpha=float(factors[RESIDUAL_MULTIPLIER]))] + results[1:]
+
+
+# Returns an adapter and a plan that give a block the same result with one B for each projection. See block.ts.
+def joined_adapter(self, adapter: Tensor, block_plan: Tensor) -> List[Tensor]:
+    plan = self.to_ints(block_plan)
+    parts: List[Tensor] = []
+    a_ranges: List[int] = []
+    linears: List[int] = []
+    at = 0
+    for is_out in [False, True]:
+        lora, widths = self.block_adapter(adapter, plan, is_out), self.block_widths(plan, is_out)
+        blocks: List[Tensor] = []
+        for i in range(len(widths)):
+            blocks.append(lora[i + 1].view(widths[i], lora[i + 1].numel() // widths[i]))
+        a, b = lora[0], torch.block_diag(blocks).flatten()
+        parts.extend([a, b])
+        a_ranges.extend([at, a.numel()])
+        linears.extend([at + a.numel(), b.numel(), sum(widths)])
+        at += a.numel() + b.numel()
+    return [torch.cat(parts), torch.tensor(plan[0:IN_A] + a_ranges + linears, dtype=torch.int64)]

@@ -40,6 +40,11 @@ public record ModelSize(
         if (quantized && !expands) {
             Nf4Plan plan = new Nf4Plan(ParameterTable.of(base.spec), modelDevice.precision());
             long bytes = plan.weightBytes() + plan.expansionBytes(modelDevice.kind()) + adapterBytes;
+            if (source instanceof AdaptedModel adapted) {
+                ModelSpec withAdapter = base.spec.withLora(adapted.adapter().spec());
+                bytes +=
+                        new DecodingPlan(withAdapter, modelDevice.kind(), modelDevice.precision()).joinedAdapterBytes();
+            }
             return new ModelSize(base.spec, bytes, false, SharedWeights.NONE, modelDevice);
         }
         String key = PackedBase.key(source, modelDevice.int8());

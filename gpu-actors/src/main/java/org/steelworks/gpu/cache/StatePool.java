@@ -28,7 +28,7 @@ import org.steelworks.gpu.tensor.TensorScope;
  */
 public final class StatePool extends BlockStore {
     /** The kernels that compute with this store. Its other kernels only move states, and change no result. */
-    public static final List<String> KERNELS = List.of("block_step");
+    public static final List<String> KERNELS = List.of("block_step", "joined_adapter");
 
     /** Where a layer has its states. */
     private enum Home {

@@ -62,6 +62,7 @@ final class BlockLayer implements Layer {
     private final DeviceTensor dims;
     private final DeviceTensor factors;
     private final DeviceTensor nothing;
+    private final JoinedAdapters joinedAdapters;
     private final Map<Gradients, DeviceTensor> gradientCodes = new EnumMap<>(Gradients.class);
 
     /** The plans of both blocks of each layer. */
@@ -80,6 +81,7 @@ final class BlockLayer implements Layer {
         this.dims = dims;
         this.factors = constants.own(library.memory().doubles(BlockPlan.factors(spec)));
         this.nothing = constants.own(library.memory().zeros(0));
+        this.joinedAdapters = new JoinedAdapters(library, weightCast);
         for (Gradients gradients : Gradients.values()) {
             gradientCodes.put(gradients, constants.own(library.memory().integers(gradients.ordinal())));
         }
@@ -90,6 +92,11 @@ final class BlockLayer implements Layer {
             }
             plans.add(both);
         }
+    }
+
+    /** Frees what decoding steps have derived from the weights. Call it before they change. */
+    void dropCachedWeights() {
+        joinedAdapters.close();
     }
 
     @Override
@@ -108,6 +115,7 @@ final class BlockLayer implements Layer {
             Layer.Positions positions,
             KvStore.Arguments cached) {
         try (Pass pass = new Pass(weights, section, (Positions) positions, Gradients.NONE)) {
+            pass.joinsAdapters = cached.stacked();
             if (cached.stacked()) {
                 return pass.step(input, cached);
             }
@@ -165,6 +173,7 @@ final class BlockLayer implements Layer {
         private final TensorScope matrices = new TensorScope();
         private final Gradients needed;
         private DeviceTensor spans;
+        private boolean joinsAdapters;
 
         /** Null until they are used. */
         private DeviceTensor matmulWeights;
@@ -195,12 +204,17 @@ final class BlockLayer implements Layer {
             int layer = section - 1;
             boolean rotates = spec.ropeOf(layer).isPresent();
             boolean sliding = spec.layerType(layer) == LayerType.SLIDING_ATTENTION;
+            JoinedAdapters.Layout lora =
+                    new JoinedAdapters.Layout(adapter(weights), plans.get(layer).get(block));
+            if (joinsAdapters && !lora.adapter().equals(nothing)) {
+                lora = joinedAdapters.of(lora);
+            }
             return List.of(
                     h,
                     matmulWeights(),
                     weights.fp32(section),
-                    adapter(weights),
-                    plans.get(layer).get(block),
+                    lora.adapter(),
+                    lora.plan(),
                     factors,
                     dims,
                     rotates ? sliding ? positions.slidingCos : positions.cos : nothing,

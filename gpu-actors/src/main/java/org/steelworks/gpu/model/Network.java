@@ -263,6 +263,14 @@ final class Network implements AutoCloseable {
         return h;
     }
 
+    /** Frees the copies of weights that generation keeps while a cache is open. */
+    void dropCachedWeights() {
+        head.dropCachedLmHead();
+        if (blockLayer != null) {
+            blockLayer.dropCachedWeights();
+        }
+    }
+
     @Override
     public void close() {
         constants.close();

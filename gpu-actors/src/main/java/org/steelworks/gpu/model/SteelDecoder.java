@@ -86,11 +86,11 @@ public final class SteelDecoder implements AutoCloseable {
         TrainSpec.Device device = placement() == Placement.CUDA ? TrainSpec.Device.CUDA : TrainSpec.Device.CPU;
         this.decoding = new DecodingPlan(table.spec(), device, precision, cachedPositions);
         if (decoding.stacksStates() && arithmetic.batchesSpans()) {
-            this.kvStore = new StatePool(library, decoding, Spans::ofCached, network.head::dropCachedLmHead);
+            this.kvStore = new StatePool(library, decoding, Spans::ofCached, network::dropCachedWeights);
         } else if (decoding.usesGeneralBlock()) {
             this.kvStore = new StateCaches(library, table.spec(), Spans::ofCached);
         } else if (decoding.usesKvPool()) {
-            this.kvStore = new KvPool(library, decoding, table.spec().layers(), network.head::dropCachedLmHead);
+            this.kvStore = new KvPool(library, decoding, table.spec().layers(), network::dropCachedWeights);
         } else {
             this.kvStore = new SeparateCaches(library, table.spec());
         }

@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.steelworks.core.model.LayerSamples;
+import org.steelworks.core.spec.Block;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
@@ -183,6 +184,22 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
         return Math.max(
                 kvCacheBytes / Collections.min(LayerSamples.counts(model).values()),
                 stacksStates() ? 2 * rows * largestState : 0);
+    }
+
+    /** The size of the copy of an adapter with which stacked rows are decoded. It has one B for all input modules. */
+    public long joinedAdapterBytes() {
+        if (!stacksStates() || !model.hasLora()) {
+            return 0;
+        }
+        long elements = 0;
+        for (int layer = 0; layer < model.layers(); layer++) {
+            for (Block block : Block.of(model, layer)) {
+                elements += (block.inputs().size() * (model.hiddenSize() + block.inputWidth()))
+                        + block.output().inFeatures()
+                        + block.output().outFeatures();
+            }
+        }
+        return elements * model.lora().rank() * (isMixedPrecision() ? Short.BYTES : Float.BYTES);
     }
 
     /**

@@ -43,6 +43,7 @@ public final class RolloutRule {
         return train.device() == TrainSpec.Device.CUDA && completions > 0
                 ? caches
                         + plan.replacedStateBytes(caches, completions)
+                        + plan.joinedAdapterBytes()
                         + plan.passBytes(Math.max(completions, positions), completions, positions)
                 : caches + completions * logitBytes(model);
     }

@@ -7,6 +7,7 @@ import static org.steelworks.core.spec.TrainSpec.Precision.BF16_MIXED;
 import static org.steelworks.core.spec.TrainSpec.Precision.FP32;
 
 import java.nio.ByteBuffer;
+import java.nio.FloatBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -26,6 +27,7 @@ import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.LayerType;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
@@ -181,6 +183,44 @@ class CudaStackedDecodingSystemTest {
             }
             open.forEach(sequence -> sequence.cache.close());
         });
+    }
+
+    /** The second adapter follows an update. The tolerance is that of the test above. */
+    @Test
+    void shouldDecodeWithTheCurrentAdapterOfSomeModules() {
+        LoraSpec lora = new LoraSpec(4, 8, List.of("q_proj", "v_proj", "in_proj_z", "up_proj", "down_proj"));
+        ParameterTable table = ParameterTable.of(TINY.withLora(lora));
+        int[] ids = tokens(1, 5);
+        List<float[]> logits = new ArrayList<>();
+        for (Placement placement : List.of(Placement.HOST, Placement.CUDA)) {
+            FlatVectors adapter = FlatVectors.zeros(table);
+            withModel(placement, FP32, Arithmetic.NEWEST, adapter, model -> {
+                try (DeviceVectors base = model.decoder.bind(BlockModels.weights(table.base()))) {
+                    model.weights.attachToBase(base);
+                    Random random = new Random(3);
+                    for (int update = 0; update < 2; update++) {
+                        for (ByteBuffer vector : adapter.buffers()) {
+                            FloatBuffer values = vector.asFloatBuffer();
+                            IntStream.range(0, values.limit())
+                                    .forEach(i -> values.put(i, random.nextFloat(-0.3f, 0.3f)));
+                        }
+                        model.weights.markStale();
+                        model.weights.load();
+                        try (KvCache cache = model.prefilled(5, Arrays.copyOf(ids, 4))) {
+                            logits.add(
+                                    placement == Placement.HOST
+                                            ? model.withoutCache(ids).get(4)
+                                            : model.step(List.of(cache), ROWS, ids[4])
+                                                    .get(0));
+                        }
+                    }
+                }
+            });
+        }
+
+        assertThat(logits.get(0)).isNotEqualTo(logits.get(1));
+        assertThat(logits.get(2)).containsExactly(logits.get(0), within(2e-5f));
+        assertThat(logits.get(3)).containsExactly(logits.get(1), within(2e-5f));
     }
 
     /** Each sequence crosses the window, first alone and then among others that join, wait and leave. */
