@@ -7,9 +7,6 @@ package org.steelworks.text.bpe;
  * thread may read it.
  */
 final class Junctions {
-    /** The number of bytes that one call of {@link #cuts} covers. */
-    static final int BLOCK = Long.SIZE;
-
     private static final int FILTER_BITS = 20;
 
     /** A single-hash Bloom filter of pairs of whole characters. */
@@ -54,24 +51,36 @@ final class Junctions {
     }
 
     /**
-     * Finds the cuts among the {@link #BLOCK} offsets from {@code from}.
+     * Adds the pieces that end in the next 63 bytes of a word to a batch. The last piece ends with the word.
      *
-     * @param from an offset after the word's first byte
+     * @param from the start of the word, or the result of the previous call
      * @param to the end of the word
-     * @return a mask in which bit i is set if the word can be cut at {@code from + i}
+     * @return the offset at which to continue, or {@code to}
      */
-    long cuts(byte[] text, int from, int to) {
-        int stop = from + Math.min(BLOCK, to - from);
-        int at = Utf8.previousCodePointStart(text, from);
-        int left = Utf8.packed(text, at);
+    int cut(byte[] text, int from, int to, TextBatch pieces) {
+        if (to - from <= WordCache.MAX_BYTES && text[to - 1] >= 0) {
+            // Nearly all pairs of ASCII letters can merge, and a short word fits the cache as it is.
+            pieces.cutAt(to);
+            return to;
+        }
+        int stop = from + Math.min(Long.SIZE, to - from);
+        int left = Utf8.packed(text, from);
+        int last = from;
+        int at = from + Utf8.length((byte) left);
         long cuts = 0;
-        for (at += Utf8.length((byte) left); at < stop; at += Utf8.length((byte) left)) {
+        for (; at < stop; at += Utf8.length((byte) left)) {
             int right = Utf8.packed(text, at);
             long joins = bit(characters, hash(left, right)) | bit(partialBytes, index(text[at - 1], (byte) right));
             cuts |= (joins ^ 1) << (at - from);
             left = right;
+            last = at;
         }
-        return cuts;
+        pieces.cutAt(from, cuts);
+        if (at < to) {
+            return last;
+        }
+        pieces.cutAt(to);
+        return to;
     }
 
     private static int hash(int left, int right) {

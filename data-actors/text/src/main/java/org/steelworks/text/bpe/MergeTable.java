@@ -38,6 +38,8 @@ final class MergeTable {
     private final long[] bloomFilter = new long[1 << (FILTER_BITS - 6)];
 
     private final int[] mergedTokenId;
+    /** Whether the merges produce consecutive IDs, as in most byte-level vocabularies. No lookup is needed then. */
+    private boolean isConsecutive = true;
     /** The ranks of byte pairs, indexed by {@code 256 * left + right}. */
     private final int[] byteRanks = new int[1 << 16];
 
@@ -46,7 +48,7 @@ final class MergeTable {
         entries = new long[capacity];
         Arrays.fill(entries, FREE);
         shift = Long.SIZE - Integer.numberOfTrailingZeros(capacity);
-        mergedTokenId = new int[size];
+        mergedTokenId = new int[size + 1];
     }
 
     /**
@@ -64,6 +66,7 @@ final class MergeTable {
             }
             table.put(pair.left, pair.right, rank);
             table.mergedTokenId[rank] = pair.mergedId;
+            table.isConsecutive &= pair.mergedId == table.mergedTokenId[0] + rank;
         }
         for (int bytes = 0; bytes < table.byteRanks.length; bytes++) {
             int left = alphabet.byteId((byte) (bytes >> 8));
@@ -108,9 +111,9 @@ final class MergeTable {
         return byteRanks[(left & 0xFF) << 8 | (right & 0xFF)];
     }
 
-    /** The token ID that the merge with this rank produces. */
+    /** The token ID that the merge with this rank produces. For {@link #NONE}, the result has no meaning. */
     int mergedTokenId(int rank) {
-        return mergedTokenId[rank];
+        return isConsecutive ? mergedTokenId[0] + rank : mergedTokenId[Math.min(rank, mergedTokenId.length - 1)];
     }
 
     private static long key(int left, int right) {

@@ -8,6 +8,9 @@ final class ScanBpeMerger {
     /** Up to this many bytes, a scan for each merge is faster than a heap. */
     static final int MAX_BYTES = Long.SIZE;
 
+    /** The scan reads this many pairs at a time. */
+    private static final int GROUP = 8;
+
     private static final int POSITION_BITS = 6;
     private static final int NO_PAIR = MergeTable.NONE << POSITION_BITS;
 
@@ -17,6 +20,8 @@ final class ScanBpeMerger {
     private final int[] starts = new int[MAX_BYTES];
     /** The rank and position of the pair that starts at each position. The smallest value is the next merge. */
     private final int[] pairs = new int[MAX_BYTES];
+    /** The token that each pair would become. It is read early, so that no merge waits for the memory. */
+    private final int[] mergedIds = new int[MAX_BYTES];
 
     ScanBpeMerger(Alphabet alphabet, MergeTable merges) {
         this.alphabet = alphabet;
@@ -30,9 +35,12 @@ final class ScanBpeMerger {
         for (int i = 0; i < count - 1; i++) {
             setRank(i, allBytes ? merges.rank(text[from + i], text[from + i + 1]) : merges.rank(ids[i], ids[i + 1]));
         }
+        for (int i = count - 1; i < ((count + GROUP - 1) & -GROUP); i++) {
+            pairs[i] = NO_PAIR;
+        }
         long remaining = -1L >>> -count;
         for (int best = lowest(count - 1); best < NO_PAIR; best = lowest(count - 1)) {
-            remaining = merge(best & (MAX_BYTES - 1), best >> POSITION_BITS, remaining);
+            remaining = merge(best & (MAX_BYTES - 1), remaining);
         }
         for (; remaining != 0; remaining &= remaining - 1) {
             out.add(ids[Long.numberOfTrailingZeros(remaining)]);
@@ -41,15 +49,17 @@ final class ScanBpeMerger {
 
     private int lowest(int count) {
         int best = NO_PAIR;
-        for (int i = 0; i < count; i++) {
-            best = Math.min(best, pairs[i]);
+        for (int i = 0; i < count; i += GROUP) {
+            int first = Math.min(Math.min(pairs[i], pairs[i + 1]), Math.min(pairs[i + 2], pairs[i + 3]));
+            int second = Math.min(Math.min(pairs[i + 4], pairs[i + 5]), Math.min(pairs[i + 6], pairs[i + 7]));
+            best = Math.min(best, Math.min(first, second));
         }
         return best;
     }
 
     /** Merges the symbol at a position with the next one, and returns the mask of the symbols that remain. */
-    private long merge(int at, int rank, long remaining) {
-        int merged = merges.mergedTokenId(rank);
+    private long merge(int at, long remaining) {
+        int merged = mergedIds[at];
         long before = remaining & ((1L << at) - 1);
         long after = remaining & (-2L << at);
         ids[at] = merged;
@@ -65,5 +75,6 @@ final class ScanBpeMerger {
 
     private void setRank(int at, int rank) {
         pairs[at] = (rank << POSITION_BITS) | at;
+        mergedIds[at] = merges.mergedTokenId(rank);
     }
 }

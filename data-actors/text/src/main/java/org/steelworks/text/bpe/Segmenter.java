@@ -7,7 +7,7 @@ package org.steelworks.text.bpe;
  */
 final class Segmenter {
     /** The number of pairs of adjacent bytes that one call of {@link #cuts} examines. */
-    static final int BLOCK = 56;
+    private static final int BLOCK = 56;
 
     /** The number of pairs in eight bytes. */
     private static final int STEP = 7;
@@ -43,6 +43,26 @@ final class Segmenter {
             boolean before = split.alwaysSplitsBefore((byte) first, second);
             boolean between = second >= 0 && split.alwaysSplitsBetween((byte) first, second);
             table[row + first] = (byte) ((before ? BEFORE : 0) | (between ? BETWEEN : 0));
+        }
+    }
+
+    /**
+     * Adds segments to a batch until it is full or the text ends. The last segment ends with the text.
+     *
+     * @param from the start of the text, or the result of the previous call
+     * @return the offset at which to continue, or {@code to}
+     */
+    int cut(byte[] text, int from, int to, TextBatch segments) {
+        for (int block = from; ; block += BLOCK) {
+            long cuts = cuts(text, block, to);
+            segments.cutAt(block, segments.end() == block ? cuts & ~1L : cuts);
+            if (to - block <= BLOCK) {
+                segments.cutAt(to);
+                return to;
+            }
+            if (segments.isFull()) {
+                return block + BLOCK;
+            }
         }
     }
 

@@ -5,6 +5,9 @@ package org.steelworks.text.bpe;
  * exact. Each set has two entries, with the more recently used first. The table starts small and grows with use, so a
  * short command does not pay for it. Not thread-safe.
  *
+ * <p>Most of the table lies outside the CPU's caches. So texts are looked up in batches, and {@link #prepare} reads all
+ * their entries before any branch depends on one. These reads overlap.
+ *
  * <pre>
  * long 0  bytes 0 to 7
  * long 1  bytes 8 to 14, the length (4 bits), the kind (1 bit) and the number of IDs (3 bits)
@@ -36,56 +39,120 @@ final class WordCache {
     private static final int COUNT_SHIFT = 61;
     private static final long KEY_MASK = (1L << COUNT_SHIFT) - 1;
 
-    /** For each length, the bytes of a text in its first and second long. */
-    private static final long[] LOW_MASKS = new long[MAX_BYTES + 1];
+    /** For each length, the bytes of a text in its first and second long. All longer texts share the last element. */
+    private static final long[] LOW_MASKS = new long[MAX_BYTES + 2];
 
-    private static final long[] HIGH_MASKS = new long[MAX_BYTES + 1];
+    private static final long[] HIGH_MASKS = new long[MAX_BYTES + 2];
+    /** The length field for each length. That of a longer text has bits outside the key, so it matches no entry. */
+    private static final long[] LENGTHS = new long[MAX_BYTES + 2];
 
     static {
         for (int length = 1; length <= MAX_BYTES; length++) {
             LOW_MASKS[length] = PackedBytes.firstBytes(Math.min(length, Long.BYTES));
             HIGH_MASKS[length] = length > Long.BYTES ? PackedBytes.firstBytes(length - Long.BYTES) : 0;
+            LENGTHS[length] = (long) length << LENGTH_SHIFT;
         }
+        LENGTHS[MAX_BYTES + 1] = ~KEY_MASK;
     }
 
     private int setBits = FIRST_SET_BITS;
     private long[] entries = new long[SET << setBits];
-    private int storesUntilGrowth = 1 << setBits;
+    private long stores;
+    /** Keeps the compiler from removing the reads of {@link #prepare}. */
+    @SuppressWarnings("UnusedVariable")
+    private long sumOfReads;
 
-    /** On a hit, appends the IDs of the non-empty text {@code text[from, to)} and returns true. */
-    boolean find(byte[] text, int from, int to, long kind, IdBuffer out) {
-        if (to - from > MAX_BYTES) {
-            return false;
+    /** Computes the keys of a batch of non-empty ranges, and brings their entries into the CPU's cache. */
+    void prepare(byte[] text, TextBatch batch) {
+        int[] bounds = batch.bounds;
+        int size = batch.size();
+        for (int i = 0; i < size; i++) {
+            int from = bounds[i];
+            int length = Math.min(bounds[i + 1] - from, MAX_BYTES + 1);
+            long low = PackedBytes.padded(text, from) & LOW_MASKS[length];
+            long high =
+                    (PackedBytes.padded(text, from + Long.BYTES) & HIGH_MASKS[length]) | LENGTHS[length] | batch.kind;
+            batch.lows[i] = low;
+            batch.highs[i] = high;
+            batch.hashes[i] = hash(low, high);
         }
-        long low = low(text, from, to);
-        long high = high(text, from, to, kind);
-        int set = set(low, high);
-        if (!holds(set, low, high) && !promote(set, low, high)) {
-            return false;
+        sumOfReads = readEntries(batch.hashes, size);
+    }
+
+    /** A loop of its own is short, so the CPU has many of its reads in flight. An entry may span two cache lines. */
+    private long readEntries(int[] hashes, int count) {
+        long sum = 0;
+        for (int i = 0; i < count; i++) {
+            int set = set(hashes[i]);
+            sum += entries[set] + entries[set + 2];
         }
-        int count = (int) (entries[set + 1] >>> COUNT_SHIFT);
-        int[] ids = out.reserve(MAX_IDS);
+        return sum;
+    }
+
+    /**
+     * Appends the IDs of a prepared batch's ranges from index {@code first}, as long as each is the first entry of its set.
+     *
+     * @return the index of the range that is not, or the size of the batch
+     */
+    int appendHits(TextBatch batch, int first, IdBuffer out) {
+        int[] ids = out.reserve(MAX_IDS * batch.size());
         int size = out.size();
-        unpack(entries[set + 2], ids, size);
-        if (count > IDS_PER_LONG) {
-            unpack(entries[set + 3], ids, size + IDS_PER_LONG);
+        long[] table = entries;
+        int end = batch.size();
+        int i = first;
+        for (; i < end; i++) {
+            int set = set(batch.hashes[i]);
+            long high = table[set + 1];
+            long firstIds = table[set + 2];
+            if (((table[set] ^ batch.lows[i]) | ((high & KEY_MASK) ^ batch.highs[i])) != 0) {
+                break;
+            }
+            int count = (int) (high >>> COUNT_SHIFT);
+            unpack(firstIds, ids, size);
+            if (count > IDS_PER_LONG) {
+                unpack(table[set + 3], ids, size + IDS_PER_LONG);
+            }
+            size += count;
         }
-        out.setSize(size + count);
+        out.setSize(size);
+        return i;
+    }
+
+    /** If a range is the second entry of its set, swaps it with the first and returns true. */
+    boolean promote(TextBatch batch, int index) {
+        int set = set(batch.hashes[index]);
+        int second = set + ENTRY;
+        if (entries[second] != batch.lows[index] || (entries[second + 1] & KEY_MASK) != batch.highs[index]) {
+            return false;
+        }
+        push(set, entries[second], entries[second + 1], entries[second + 2], entries[second + 3]);
         return true;
     }
 
-    /** Caches the IDs from index {@code first} onward for a text that was not found, if they fit. */
-    void store(byte[] text, int from, int to, long kind, IdBuffer out, int first) {
+    /** Caches the IDs from index {@code first} onward for a range that was not found, if they fit. */
+    void store(TextBatch batch, int index, IdBuffer out, int first) {
         int count = out.size() - first;
-        if (to - from > MAX_BYTES || count > MAX_IDS) {
+        if ((batch.highs[index] & ~KEY_MASK) != 0 || count > MAX_IDS) {
             return;
         }
-        if (setBits < MAX_SET_BITS && --storesUntilGrowth == 0) {
+        int[] ids = out.reserve(MAX_IDS);
+        long high = batch.highs[index] | ((long) count << COUNT_SHIFT);
+        push(set(batch.hashes[index]), batch.lows[index], high, pack(ids, first), pack(ids, first + IDS_PER_LONG));
+        if (++stores == 1L << setBits && setBits < MAX_SET_BITS) {
             grow();
         }
-        int[] ids = out.reserve(MAX_IDS);
-        long high = high(text, from, to, kind) | ((long) count << COUNT_SHIFT);
-        insert(low(text, from, to), high, pack(ids, first), pack(ids, first + IDS_PER_LONG));
+    }
+
+    private void grow() {
+        long[] old = entries;
+        setBits = Math.min(MAX_SET_BITS, setBits + 2);
+        entries = new long[SET << setBits];
+        for (int entry = old.length - ENTRY; entry >= 0; entry -= ENTRY) {
+            if (old[entry + 1] != 0) {
+                int set = set(hash(old[entry], old[entry + 1] & KEY_MASK));
+                push(set, old[entry], old[entry + 1], old[entry + 2], old[entry + 3]);
+            }
+        }
     }
 
     /** The size of the table in bytes. */
@@ -93,57 +160,24 @@ final class WordCache {
         return (long) Long.BYTES * entries.length;
     }
 
-    private static long low(byte[] text, int from, int to) {
-        return PackedBytes.padded(text, from) & LOW_MASKS[(to - from) & MAX_BYTES];
+    private static int hash(long low, long high) {
+        return (int) (((low ^ Long.rotateLeft(high * 0xC2B2AE3D27D4EB4FL, 32)) * 0x9E3779B97F4A7C15L) >>> 32);
     }
 
-    private static long high(byte[] text, int from, int to, long kind) {
-        long bytes = PackedBytes.padded(text, from + Long.BYTES) & HIGH_MASKS[(to - from) & MAX_BYTES];
-        return bytes | ((long) (to - from) << LENGTH_SHIFT) | kind;
-    }
-
-    private int set(long low, long high) {
-        long hash = (low ^ Long.rotateLeft(high * 0xC2B2AE3D27D4EB4FL, 32)) * 0x9E3779B97F4A7C15L;
-        return SET * (int) (hash >>> -setBits);
-    }
-
-    private boolean holds(int entry, long low, long high) {
-        return ((entries[entry] ^ low) | ((entries[entry + 1] & KEY_MASK) ^ high)) == 0;
-    }
-
-    /** If the second entry of a set has this key, swaps it with the first and returns true. */
-    private boolean promote(int set, long low, long high) {
-        int second = set + ENTRY;
-        if (!holds(second, low, high)) {
-            return false;
-        }
-        push(set, low, entries[second + 1], entries[second + 2], entries[second + 3]);
-        return true;
-    }
-
-    private void insert(long low, long high, long firstIds, long lastIds) {
-        push(set(low, high & KEY_MASK), low, high, firstIds, lastIds);
+    private int set(int hash) {
+        return SET * (hash >>> -setBits);
     }
 
     /** Writes the first entry of a set, whose old content replaces the second. */
     private void push(int set, long low, long high, long firstIds, long lastIds) {
-        System.arraycopy(entries, set, entries, set + ENTRY, ENTRY);
+        entries[set + ENTRY] = entries[set];
+        entries[set + ENTRY + 1] = entries[set + 1];
+        entries[set + ENTRY + 2] = entries[set + 2];
+        entries[set + ENTRY + 3] = entries[set + 3];
         entries[set] = low;
         entries[set + 1] = high;
         entries[set + 2] = firstIds;
         entries[set + 3] = lastIds;
-    }
-
-    private void grow() {
-        long[] old = entries;
-        setBits = Math.min(MAX_SET_BITS, setBits + 2);
-        entries = new long[SET << setBits];
-        storesUntilGrowth = 1 << (setBits - 1);
-        for (int entry = old.length - ENTRY; entry >= 0; entry -= ENTRY) {
-            if (old[entry + 1] != 0) {
-                insert(old[entry], old[entry + 1], old[entry + 2], old[entry + 3]);
-            }
-        }
     }
 
     /** Elements beyond the text's IDs are packed too. They are never counted as output. */

@@ -11,6 +11,8 @@ final class WordEncoder {
     private final boolean prefixesWords;
     private final boolean ignoreMerges;
     private final WordCache cache = new WordCache();
+    private final TextBatch segments = new TextBatch(WordCache.SEGMENT);
+    private final TextBatch pieces = new TextBatch(WordCache.PIECE);
     private final LongWordCache longCache = new LongWordCache();
     private final ScanBpeMerger shortPieces;
     private final HeapBpeMerger longPieces;
@@ -28,14 +30,10 @@ final class WordEncoder {
 
     /** Appends the token IDs of the non-empty text {@code text[from, to)}. */
     void encode(byte[] text, int from, int to, IdBuffer out) {
-        int start = from;
-        for (int block = from; block < to; block += Math.min(Segmenter.BLOCK, to - block)) {
-            long cuts = tables.segmenter().cuts(text, block, to);
-            if (start == block) {
-                cuts &= ~1L;
-            }
-            start = segments(
-                    text, start, block, to - block > Segmenter.BLOCK ? cuts : cuts | (1L << (to - block)), out);
+        segments.startAt(from);
+        for (int at = from; at < to; ) {
+            at = tables.segmenter().cut(text, at, to, segments);
+            encodeSegments(text, out);
         }
     }
 
@@ -44,62 +42,83 @@ final class WordEncoder {
         return cache.bytes() + longCache.bytes();
     }
 
-    /** Encodes the segments that end at the cuts of a block, and returns the start of the next segment. */
-    private int segments(byte[] text, int from, int block, long cuts, IdBuffer out) {
-        int start = from;
-        for (long rest = cuts; rest != 0; rest &= rest - 1) {
-            int end = block + Long.numberOfTrailingZeros(rest);
-            if (!cache.find(text, start, end, WordCache.SEGMENT, out)) {
-                newSegment(text, start, end, out);
-            }
-            start = end;
-        }
-        return start;
+    /** Appends the IDs of cached ranges from index {@code first}, and returns the index of the first other range. */
+    private int nextMiss(TextBatch batch, int first, IdBuffer out) {
+        int index = first;
+        do {
+            index = cache.appendHits(batch, index, out);
+        } while (index < batch.size() && cache.promote(batch, index));
+        return index;
     }
 
-    private void newSegment(byte[] text, int from, int to, IdBuffer out) {
-        int first = out.size();
+    /** Encodes and removes the segments in the batch. */
+    private void encodeSegments(byte[] text, IdBuffer out) {
+        cache.prepare(text, segments);
+        for (int i = nextMiss(segments, 0, out); i < segments.size(); i = nextMiss(segments, i + 1, out)) {
+            int first = out.size();
+            encodeSegment(text, segments.bounds[i], segments.bounds[i + 1], out);
+            cache.store(segments, i, out, first);
+        }
+        segments.startAt(segments.end());
+    }
+
+    private void encodeSegment(byte[] text, int from, int to, IdBuffer out) {
+        pieces.startAt(from);
         for (int at = from; at < to; ) {
             int end = split.end(text, at, to);
             if (prefixesWords && text[at] != ' ') {
-                word(Utf8.withPrefix(' ', text, at, end), 0, end - at + 1, false, out);
+                encodePieces(text, out);
+                encodePrefixed(Utf8.withPrefix(' ', text, at, end), out);
+                pieces.startAt(end);
             } else {
-                word(text, at, end, end - at == to - from, out);
+                addWord(text, at, end, out);
             }
             at = end;
         }
-        cache.store(text, from, to, WordCache.SEGMENT, out, first);
-    }
-
-    /** @param isSegment whether the word is a whole segment, which the caller caches */
-    private void word(byte[] text, int from, int to, boolean isSegment, IdBuffer out) {
-        int wholeWordId = ignoreMerges ? wholeWordId(text, from, to) : Vocabulary.NONE;
-        if (wholeWordId >= 0) {
-            out.add(wholeWordId);
-            return;
-        }
-        int start = from;
-        for (int block = from + 1; block < to; block += Math.min(Junctions.BLOCK, to - block)) {
-            for (long cuts = tables.junctions().cuts(text, block, to); cuts != 0; cuts &= cuts - 1) {
-                int end = block + Long.numberOfTrailingZeros(cuts);
-                piece(text, start, end, out);
-                start = end;
-            }
-        }
-        if (isSegment && start == from && to - from <= WordCache.MAX_BYTES) {
+        boolean isOnePiece = pieces.size() == 1 && pieces.bounds[0] == from;
+        if (isOnePiece && to - from <= WordCache.MAX_BYTES) {
+            // The caller caches the segment, so a second entry would be wasted.
             shortPieces.encode(text, from, to, out);
         } else {
-            piece(text, start, to, out);
+            encodePieces(text, out);
         }
     }
 
-    private void piece(byte[] text, int from, int to, IdBuffer out) {
-        if (!cache.find(text, from, to, WordCache.PIECE, out)) {
-            newPiece(text, from, to, out);
+    private void encodePrefixed(byte[] word, IdBuffer out) {
+        pieces.startAt(0);
+        addWord(word, 0, word.length, out);
+        encodePieces(word, out);
+    }
+
+    /** Adds the pieces of a word to the batch, or encodes them after those in the batch. */
+    private void addWord(byte[] text, int from, int to, IdBuffer out) {
+        int wholeWordId = ignoreMerges ? wholeWordId(text, from, to) : Vocabulary.NONE;
+        if (wholeWordId >= 0) {
+            encodePieces(text, out);
+            out.add(wholeWordId);
+            pieces.startAt(to);
+            return;
+        }
+        for (int at = from; at < to; ) {
+            if (pieces.isFull()) {
+                encodePieces(text, out);
+            }
+            at = tables.junctions().cut(text, at, to, pieces);
         }
     }
 
-    private void newPiece(byte[] text, int from, int to, IdBuffer out) {
+    /** Encodes and removes the pieces in the batch. */
+    private void encodePieces(byte[] text, IdBuffer out) {
+        cache.prepare(text, pieces);
+        for (int i = nextMiss(pieces, 0, out); i < pieces.size(); i = nextMiss(pieces, i + 1, out)) {
+            int first = out.size();
+            encodePiece(text, pieces.bounds[i], pieces.bounds[i + 1], out);
+            cache.store(pieces, i, out, first);
+        }
+        pieces.startAt(pieces.end());
+    }
+
+    private void encodePiece(byte[] text, int from, int to, IdBuffer out) {
         int length = to - from;
         boolean isLong = length > WordCache.MAX_BYTES && length <= LongWordCache.MAX_BYTES;
         if (isLong && longCache.find(text, from, to, out)) {
@@ -113,8 +132,6 @@ final class WordEncoder {
         }
         if (isLong) {
             longCache.store(text, from, to, out, first);
-        } else {
-            cache.store(text, from, to, WordCache.PIECE, out, first);
         }
     }
 
