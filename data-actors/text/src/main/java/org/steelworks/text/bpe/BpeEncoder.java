@@ -24,15 +24,9 @@ public final class BpeEncoder {
         /** SentencePiece-like BPE: characters, with U+2581 for a space, and byte tokens for unknown characters. */
         CHARACTERS;
 
-        /** Whether the vocabulary has the tokens to spell every text. */
+        /** Whether the vocabulary has the tokens to spell every text. Only {@link #BYTES} may lack some. */
         public boolean isComplete(Vocabulary vocabulary) {
-            Alphabet alphabet = alphabet(vocabulary);
-            for (int value = 0; value < 256; value++) {
-                if (ByteAlphabet.isInText(value) && alphabet.byteId((byte) value) < 0) {
-                    return false;
-                }
-            }
-            return true;
+            return alphabet(vocabulary).isComplete();
         }
 
         /** Whether the encoder supports these merges, which must be well-formed pairs. None may join a byte token. */
@@ -102,7 +96,7 @@ public final class BpeEncoder {
     /**
      * Builds a tokenizer.
      *
-     * @param vocabulary the model's tokens, with distinct IDs below {@link #MAX_IDS}. See {@link Spelling#isComplete}
+     * @param vocabulary the model's tokens, with distinct IDs below {@link #MAX_IDS}. Bytes without a token are dropped. See {@link Spelling#isComplete}
      * @param merges at most {@link #MAX_MERGES} well-formed pairs. See {@link Spelling#supports}
      * @param added the added tokens in file order, with distinct texts
      * @throws IllegalArgumentException if either token of a merge, or their concatenation, is not in the vocabulary

@@ -20,6 +20,11 @@ final class ByteSymbols implements Alphabet {
     }
 
     @Override
+    public int symbolStart(byte[] text, int at) {
+        return at;
+    }
+
+    @Override
     public int read(byte[] text, int from, int to, int[] ids, int[] starts) {
         for (int at = from; at < to; at++) {
             ids[at - from] = byteId(text[at]);

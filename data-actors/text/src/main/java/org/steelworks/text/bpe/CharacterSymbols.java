@@ -94,6 +94,11 @@ final class CharacterSymbols implements Alphabet {
     }
 
     @Override
+    public int symbolStart(byte[] text, int at) {
+        return Utf8.previousCodePointStart(text, at + 1);
+    }
+
+    @Override
     public int read(byte[] text, int from, int to, int[] ids, int[] starts) {
         int count = 0;
         for (int at = from; at < to; count++) {

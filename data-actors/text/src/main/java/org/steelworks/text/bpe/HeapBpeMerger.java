@@ -55,7 +55,7 @@ final class HeapBpeMerger {
         while (true) {
             int end = (int) Math.min(to, start + margin * WINDOW_MARGINS);
             if (end < to) {
-                end = Utf8.previousCodePointStart(text, end + 1);
+                end = alphabet.symbolStart(text, end);
             }
             mergeAll(text, start, end);
             if (expected != Vocabulary.NONE && ids[0] != expected) {

@@ -10,6 +10,7 @@ final class WordEncoder {
     private final WordSplit split;
     private final boolean prefixesWords;
     private final boolean ignoreMerges;
+    private final boolean dropsBytes;
     private final WordCache cache = new WordCache();
     private final TextBatch segments = new TextBatch(WordCache.SEGMENT);
     private final TextBatch pieces = new TextBatch(WordCache.PIECE);
@@ -24,6 +25,7 @@ final class WordEncoder {
         split = options.split();
         prefixesWords = options.prefixSpace() == BpeEncoder.PrefixSpace.BEFORE_WORD;
         ignoreMerges = options.ignoreMerges();
+        dropsBytes = !tables.alphabet().isComplete();
         shortPieces = new ScanBpeMerger(tables.alphabet(), tables.merges());
         longPieces = new HeapBpeMerger(tables.alphabet(), tables.merges());
     }
@@ -93,9 +95,13 @@ final class WordEncoder {
     /** Adds the pieces of a word to the batch, or encodes them after those in the batch. */
     private void addWord(byte[] text, int from, int to, IdBuffer out) {
         int wholeWordId = ignoreMerges ? wholeWordId(text, from, to) : Vocabulary.NONE;
-        if (wholeWordId >= 0) {
+        if (wholeWordId >= 0 || (dropsBytes && hasUnknownByte(text, from, to))) {
             encodePieces(text, out);
-            out.add(wholeWordId);
+            if (wholeWordId >= 0) {
+                out.add(wholeWordId);
+            } else {
+                encodeKnownBytes(text, from, to, out);
+            }
             pieces.startAt(to);
             return;
         }
@@ -132,6 +138,32 @@ final class WordEncoder {
         }
         if (isLong) {
             longCache.store(text, from, to, out, first);
+        }
+    }
+
+    private boolean hasUnknownByte(byte[] text, int from, int to) {
+        for (int at = from; at < to; at++) {
+            if (tables.alphabet().byteId(text[at]) < 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * The library drops a byte that has no token, and its neighbors may then merge. SmolLM2 lacks some control
+     * characters. The remaining bytes need not be valid UTF-8, so they are one piece.
+     */
+    private void encodeKnownBytes(byte[] text, int from, int to, IdBuffer out) {
+        byte[] known = new byte[to - from];
+        int length = 0;
+        for (int at = from; at < to; at++) {
+            if (tables.alphabet().byteId(text[at]) >= 0) {
+                known[length++] = text[at];
+            }
+        }
+        if (length > 0) {
+            encodePiece(known, 0, length, out);
         }
     }
 

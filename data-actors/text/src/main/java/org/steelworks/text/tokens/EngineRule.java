@@ -49,7 +49,11 @@ record EngineRule(JsonNode definition, Vocabulary vocabulary, MergeList merges) 
         checkTokens();
         checkPostProcessor(definition.path("post_processor"));
         BpeEncoder.Options steps = EncoderSteps.of(definition);
-        check(steps.spelling().isComplete(vocabulary), "its vocabulary does not hold all bytes");
+        JsonNode model = definition.path("model");
+        boolean dropsUnknownBytes = steps.spelling() == Spelling.BYTES
+                && !model.hasNonNull("unk_token")
+                && !model.path("byte_fallback").asBoolean(false);
+        check(dropsUnknownBytes || steps.spelling().isComplete(vocabulary), "its vocabulary does not hold all bytes");
         check(steps.spelling().supports(merges), "it merges byte tokens");
         String kind = steps.spelling() == Spelling.BYTES
                 ? "byte-level BPE, with the split of " + steps.split()

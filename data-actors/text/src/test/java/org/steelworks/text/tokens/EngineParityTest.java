@@ -71,6 +71,23 @@ class EngineParityTest {
         assertParityOnRandomTexts(definition, SNIPPETS, TEXTS / 5);
     }
 
+    /** SmolLM2 has no tokens for some bytes. Without the first byte of its characters, a word is not valid UTF-8. */
+    @Test
+    void matchesWhenBytesHaveNoToken() throws IOException {
+        ObjectNode definition = TestTokenizerDefinitions.tiny(WordSplit.SMOLLM);
+        ObjectNode vocabulary = (ObjectNode) definition.at("/model/vocab");
+        for (String missing : List.of("x", "Ā", "ä", "Ĥ")) {
+            vocabulary.set("unused" + missing, vocabulary.remove(missing));
+        }
+        RandomMerges.ofBytes(
+                definition,
+                "hello there, ¸\u00ad¸\u00ad!! ".repeat(50) + randomWord("ehl", 900, new Random(SEED)),
+                60,
+                new Random(SEED));
+        assertParityOnRandomTexts(definition, List.of("hxexlxxl", "x", " \u0000", "!\u0000!"));
+        assertParity(definition, List.of("中".repeat(10_000), "hxe".repeat(10_000), "x".repeat(10_000)));
+    }
+
     @Test
     void matchesForAModelWithoutAType() throws IOException {
         ObjectNode definition = TestTokenizerDefinitions.tiny(WordSplit.GPT2);

@@ -80,7 +80,12 @@ class EngineRuleTest {
         assertThat(fallbackReason(d -> model(d).putNull("merges"))).contains("pairs");
         assertThat(fallbackReason(d -> vocabulary(d).put("x", 1 << 21))).contains("has the id 2097152");
         assertThat(fallbackReason(d -> vocabulary(d).put("xyz", 5))).contains("two tokens have the id 5");
-        assertThat(fallbackReason(d -> vocabulary(d).remove("Ġ"))).contains("all bytes");
+        assertThat(fallbackReason(
+                        d -> at(model(d).put("unk_token", "x"), "/vocab").remove("Ġ")))
+                .contains("all bytes");
+        assertThat(fallbackReason(
+                        d -> at(model(d).put("byte_fallback", true), "/vocab").remove("Ġ")))
+                .contains("all bytes");
         assertThat(fallbackReason(d -> d.put("version", "2.0"))).contains("version");
         assertThat(fallbackReason(d -> d.putObject("normalizer").put("type", "NFKC")))
                 .contains("normalizer is NFKC");
