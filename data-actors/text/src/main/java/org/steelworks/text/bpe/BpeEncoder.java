@@ -103,10 +103,23 @@ public final class BpeEncoder {
      */
     public BpeEncoder(Options options, Vocabulary vocabulary, MergeList merges, List<AddedToken> added) {
         this.options = options;
-        tables = BpeTables.of(vocabulary, options.spelling().alphabet(vocabulary), merges, options.split());
+        boolean inSegments = findsTokensInSegments(options, added);
+        Alphabet alphabet = options.spelling().alphabet(vocabulary);
+        tables = BpeTables.of(vocabulary, alphabet, merges, options.split(), inSegments ? added : List.of());
         texts = new TokenTexts(vocabulary, added);
-        allMatchers = matchers(added, options.normalizer());
+        allMatchers = matchers(inSegments ? List.of() : added, options.normalizer());
         withoutAddedTokens = matchers(List.of(), options.normalizer());
+    }
+
+    /**
+     * Gemma's line breaks are added tokens, and splitting a text at each of them is slow. A segment can hold added tokens
+     * if they neither depend on the text around them nor change how it is encoded.
+     */
+    private static boolean findsTokensInSegments(Options options, List<AddedToken> added) {
+        return options.split() == WordSplit.NONE
+                && options.normalizer() == Normalizer.METASPACE
+                && options.prefixSpace() == PrefixSpace.NOWHERE
+                && added.stream().noneMatch(t -> t.normalized() || t.singleWord() || t.leftStrip() || t.rightStrip());
     }
 
     private static AddedTokenMatchers matchers(List<AddedToken> added, Normalizer normalizer) {
@@ -134,40 +147,45 @@ public final class BpeEncoder {
 
     /** Encodes a text, which must be valid Unicode. */
     public int[] encode(String text) {
-        return encode(text, allMatchers);
+        return encode(text, true);
     }
 
     /** Appends the IDs of {@code utf8[from, to)}, which must be valid UTF-8. */
     public void encode(byte[] utf8, int from, int to, IdBuffer ids) {
-        encode(utf8, from, to, allMatchers, ids);
+        encode(utf8, from, to, true, ids);
     }
 
     /** Encodes a text, treating added tokens as ordinary characters. */
     public int[] encodeLiterally(String text) {
-        return encode(text, withoutAddedTokens);
+        return encode(text, false);
     }
 
-    private int[] encode(String text, AddedTokenMatchers matchers) {
+    private int[] encode(String text, boolean findsTokens) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
         IdBuffer ids = new IdBuffer();
-        encode(utf8, 0, utf8.length, matchers, ids);
+        encode(utf8, 0, utf8.length, findsTokens, ids);
         return ids.toArray();
     }
 
-    private void encode(byte[] text, int from, int to, AddedTokenMatchers matchers, IdBuffer ids) {
+    private void encode(byte[] text, int from, int to, boolean findsTokens, IdBuffer ids) {
         WordEncoder pooled = encoderPool.poll();
         WordEncoder words = pooled == null ? new WordEncoder(tables, options) : pooled;
+        if (!findsTokens || tables.segmentTokens().isEmpty()) {
+            splitAtTokens(text, from, to, findsTokens ? allMatchers : withoutAddedTokens, words, ids);
+        } else if (from < to) {
+            words.encode(text, from, to, true, ids);
+        }
+        encoderPool.push(words);
+    }
+
+    private void splitAtTokens(
+            byte[] text, int from, int to, AddedTokenMatchers matchers, WordEncoder words, IdBuffer ids) {
         int firstId = ids.size();
         AddedTokens.PlainText plain =
                 (piece, start, end) -> encodePlain(piece, start, end, ids.size() == firstId, words, ids);
-        matchers.unnormalized()
-                .split(
-                        text,
-                        from,
-                        to,
-                        ids,
-                        (piece, start, end) -> normalizeAndSplit(piece, start, end, matchers.normalized(), ids, plain));
-        encoderPool.push(words);
+        AddedTokens.PlainText unnormalized =
+                (piece, start, end) -> normalizeAndSplit(piece, start, end, matchers.normalized(), ids, plain);
+        matchers.unnormalized().split(text, from, to, ids, unnormalized);
     }
 
     private void normalizeAndSplit(
@@ -191,9 +209,9 @@ public final class BpeEncoder {
         PrefixSpace prefix = options.prefixSpace();
         if ((prefix == PrefixSpace.BEFORE_TEXT || (prefix == PrefixSpace.AT_START && isAtStart))
                 && !beginsWithSpace(text, from)) {
-            words.encode(Utf8.withPrefix(' ', text, from, to), 0, to - from + 1, ids);
+            words.encode(Utf8.withPrefix(' ', text, from, to), 0, to - from + 1, false, ids);
         } else {
-            words.encode(text, from, to, ids);
+            words.encode(text, from, to, false, ids);
         }
     }
 

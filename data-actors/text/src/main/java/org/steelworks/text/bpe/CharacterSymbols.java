@@ -21,15 +21,15 @@ final class CharacterSymbols implements Alphabet {
     private static final int BYTE_TOKEN_LENGTH = 6;
 
     private final Vocabulary vocabulary;
+    private final int[] characterIds;
     private final int[] byteIds = new int[256];
 
     CharacterSymbols(Vocabulary vocabulary) {
         this.vocabulary = vocabulary;
+        characterIds = vocabulary.characterIds();
         HexFormat hex = HexFormat.of().withUpperCase();
         for (int value = 0; value < byteIds.length; value++) {
-            int id = value < 0x80
-                    ? vocabulary.id(Character.toString(value == ' ' ? METASPACE : value))
-                    : Vocabulary.NONE;
+            int id = value < 0x80 ? characterIds[value == ' ' ? METASPACE : value] : Vocabulary.NONE;
             byteIds[value] = id >= 0 || value == ' '
                     ? id
                     : vocabulary.id(BYTE_TOKEN_START + hex.toHexDigits((byte) value) + ">");
@@ -104,12 +104,16 @@ final class CharacterSymbols implements Alphabet {
         for (int at = from; at < to; count++) {
             byte first = text[at];
             int length = Utf8.length(first);
-            int id = first >= 0 || Utf8.isContinuation(first) ? Vocabulary.NONE : vocabulary.id(text, at, at + length);
+            int id = first >= 0 || Utf8.isContinuation(first) ? Vocabulary.NONE : characterId(text, at, length);
             ids[count] = id >= 0 ? id : byteId(first);
             starts[count] = at;
             at += id >= 0 ? length : 1;
         }
         return count;
+    }
+
+    private int characterId(byte[] text, int at, int length) {
+        return length < 4 ? characterIds[Utf8.codePoint(text, at)] : vocabulary.id(text, at, at + length);
     }
 
     @Override

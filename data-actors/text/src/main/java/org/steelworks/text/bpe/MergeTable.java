@@ -30,12 +30,13 @@ final class MergeTable {
     private static final long FREE = -1;
     private static final long HASH_MULTIPLIER = 0x9E3779B97F4A7C15L;
 
-    private static final int FILTER_BITS = 20;
+    /** The Bloom filter takes this many more bits of the hash than the table. */
+    private static final int EXTRA_FILTER_BITS = 2;
 
     private final long[] entries;
     private final int shift;
     /** A single-hash Bloom filter of the mergeable pairs. Most lookups miss, and the filter fits in the CPU cache. */
-    private final long[] bloomFilter = new long[1 << (FILTER_BITS - 6)];
+    private final long[] bloomFilter;
 
     private final int[] mergedTokenId;
     /** Whether the merges produce consecutive IDs, as in most byte-level vocabularies. No lookup is needed then. */
@@ -48,6 +49,7 @@ final class MergeTable {
         entries = new long[capacity];
         Arrays.fill(entries, FREE);
         shift = Long.SIZE - Integer.numberOfTrailingZeros(capacity);
+        bloomFilter = new long[capacity >> (6 - EXTRA_FILTER_BITS)];
         mergedTokenId = new int[size + 1];
     }
 
@@ -79,7 +81,7 @@ final class MergeTable {
     /** If a pair occurs twice, the later rank wins. */
     private void put(int left, int right, int rank) {
         long key = key(left, right);
-        int bit = (int) ((key * HASH_MULTIPLIER) >>> (Long.SIZE - FILTER_BITS));
+        int bit = (int) ((key * HASH_MULTIPLIER) >>> (shift - EXTRA_FILTER_BITS));
         bloomFilter[bit >> 6] |= 1L << bit;
         int slot = (int) ((key * HASH_MULTIPLIER) >>> shift);
         while (entries[slot] != FREE && entries[slot] >>> RANK_BITS != key) {
@@ -92,7 +94,7 @@ final class MergeTable {
     int rank(int left, int right) {
         long key = key(left, right);
         long hash = key * HASH_MULTIPLIER;
-        int bit = (int) (hash >>> (Long.SIZE - FILTER_BITS));
+        int bit = (int) (hash >>> (shift - EXTRA_FILTER_BITS));
         if ((bloomFilter[bit >> 6] >>> bit & 1) == 0) {
             return NONE;
         }

@@ -3,7 +3,7 @@ package org.steelworks.text.bpe;
 /**
  * Cuts a text into segments whose IDs do not depend on the text around them. It cuts only where two adjacent bytes
  * prove that, so it needs one table lookup for each byte and no branch. Most segments of English text are one word. The
- * exact {@link WordSplit} runs only on segments that are not in the cache. Immutable and thread-safe.
+ * exact {@link WordSplit} runs only on segments that are not in the cache. One thread builds it, and afterwards any thread may use it.
  */
 final class Segmenter {
     /** The number of pairs of adjacent bytes that one call of {@link #cuts} examines. */
@@ -29,6 +29,13 @@ final class Segmenter {
             }
         }
         return segmenter;
+    }
+
+    /** Removes the cuts between the bytes of a text, wherever they occur. */
+    void keepWhole(byte[] text) {
+        for (int at = 1; at < text.length; at++) {
+            table[(text[at - 1] & 0xFF) | ((text[at] & 0xFF) << 8)] = 0;
+        }
     }
 
     private void fillRow(byte second, WordSplit split, Junctions junctions) {

@@ -15,7 +15,7 @@ final class TextBatch {
     final long[] highs = new long[CAPACITY];
     final int[] hashes = new int[CAPACITY];
     /** {@link WordCache#SEGMENT} or {@link WordCache#PIECE}. */
-    final long kind;
+    long kind;
 
     private int size;
 

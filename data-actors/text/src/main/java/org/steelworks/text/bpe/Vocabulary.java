@@ -74,6 +74,20 @@ public final class Vocabulary {
         return texts.text(index);
     }
 
+    /** The ID of each character below U+10000 that is a token by itself, or {@link #NONE}. */
+    int[] characterIds() {
+        int[] characterIds = new int[Character.MIN_SUPPLEMENTARY_CODE_POINT];
+        Arrays.fill(characterIds, NONE);
+        for (int index = 0; index < texts.size(); index++) {
+            int start = texts.start(index);
+            int length = texts.end(index) - start;
+            if (length > 0 && length < 4 && length == Utf8.length(texts.bytes()[start])) {
+                characterIds[Utf8.codePoint(texts.bytes(), start)] = ids[index];
+            }
+        }
+        return characterIds;
+    }
+
     /** The ID of the token at this index. */
     public int idOf(int index) {
         return ids[index];

@@ -19,7 +19,7 @@ final class WordCache {
     /** Texts with more bytes are not cached. */
     static final int MAX_BYTES = 15;
 
-    /** The kind of a text that is split into words and then merged. */
+    /** The kind of a text that is split into words or at added tokens, and then merged. */
     static final long SEGMENT = 0;
     /** The kind of a text that is only merged. */
     static final long PIECE = 1L << 60;

@@ -1,7 +1,7 @@
 package org.steelworks.text.bpe;
 
 /**
- * Encodes normalized text without added tokens. It cuts the text into segments, a segment into words, and a word into
+ * Encodes normalized text. It cuts the text into segments, a segment into words, and a word into
  * pieces, which it merges. A segment or piece that is in a cache skips the later steps. Not thread-safe, because it holds
  * the caches and scratch buffers.
  */
@@ -30,12 +30,18 @@ final class WordEncoder {
         longPieces = new HeapBpeMerger(tables.alphabet(), tables.merges());
     }
 
-    /** Appends the token IDs of the non-empty text {@code text[from, to)}. */
-    void encode(byte[] text, int from, int to, IdBuffer out) {
+    /**
+     * Appends the token IDs of the non-empty text {@code text[from, to)}.
+     *
+     * @param findsTokens whether the text may hold {@link BpeTables#segmentTokens}
+     */
+    void encode(byte[] text, int from, int to, boolean findsTokens, IdBuffer out) {
+        // Without words and added tokens, a segment is only merged.
+        segments.kind = findsTokens || split != WordSplit.NONE ? WordCache.SEGMENT : WordCache.PIECE;
         segments.startAt(from);
         for (int at = from; at < to; ) {
             at = tables.segmenter().cut(text, at, to, segments);
-            encodeSegments(text, out);
+            encodeSegments(text, findsTokens, out);
         }
     }
 
@@ -54,11 +60,18 @@ final class WordEncoder {
     }
 
     /** Encodes and removes the segments in the batch. */
-    private void encodeSegments(byte[] text, IdBuffer out) {
+    private void encodeSegments(byte[] text, boolean findsTokens, IdBuffer out) {
         cache.prepare(text, segments);
         for (int i = nextMiss(segments, 0, out); i < segments.size(); i = nextMiss(segments, i + 1, out)) {
             int first = out.size();
-            encodeSegment(text, segments.bounds[i], segments.bounds[i + 1], out);
+            int from = segments.bounds[i];
+            int to = segments.bounds[i + 1];
+            if (findsTokens) {
+                tables.segmentTokens()
+                        .split(text, from, to, out, (plain, start, end) -> encodeSegment(plain, start, end, out));
+            } else {
+                encodeSegment(text, from, to, out);
+            }
             cache.store(segments, i, out, first);
         }
         segments.startAt(segments.end());

@@ -121,17 +121,25 @@ class EngineParityTest {
         }
     }
 
+    /** Both kinds of calls share one cache, which holds the added tokens of Gemma's form. */
     @ParameterizedTest
     @EnumSource(names = {"GEMMA", "LLAMA2", "METASPACE_FIRST"})
-    void matchesWhenAddedTokensAreText(SentencePieceForm form) throws IOException {
+    void matchesWhenAddedTokensAreTokensAndTextInTurn(SentencePieceForm form) throws IOException {
         ObjectNode definition = withRandomMerges(form.definition());
+        for (String content : List.of("\n", "\n\n", "\t\t", "▁▁", "<td>", "12", "a b", "中文")) {
+            TestTokenizerDefinitions.addSpecialToken((ArrayNode) definition.path("added_tokens"), 0, content)
+                    .put("special", false);
+        }
+        TestTokenizerDefinitions.renumberAddedTokens(definition);
         ObjectNode withoutAddedTokens = definition.deepCopy();
         withoutAddedTokens.putArray("added_tokens");
-        HostileTexts texts = new HostileTexts(SEED, List.of("<|im_end|>"));
+        HostileTexts texts = new HostileTexts(SEED, List.of("<|im_end|>", "▁▁▁", "<td>", "a b"));
         try (Tokenizer builtIn = openBuiltIn(definition);
+                HuggingFaceEngine withTokens = library(definition);
                 HuggingFaceEngine library = library(withoutAddedTokens)) {
-            for (int i = 0; i < TEXTS / 5; i++) {
+            for (int i = 0; i < TEXTS / 2; i++) {
                 String text = texts.next();
+                assertParity(builtIn, withTokens, text);
                 assertThat(builtIn.encodeLiterally(text))
                         .as(() -> escaped(text))
                         .isEqualTo(library.encode(text));
