@@ -49,6 +49,7 @@ public final class LoopbackEnvironment implements AutoCloseable {
     private final AtomicInteger pings = new AtomicInteger();
     private final AtomicInteger pongs = new AtomicInteger();
     private volatile ServerSocket listener;
+    private volatile Thread acceptor;
     private volatile int capacity = Integer.MAX_VALUE;
     private volatile Duration longestDelay = Duration.ZERO;
     private volatile Function<JsonNode, Fault> faults = message -> Fault.NONE;
@@ -179,11 +180,15 @@ public final class LoopbackEnvironment implements AutoCloseable {
     public void stop() {
         try {
             listener.close();
+            // The port stays bound until the thread has left accept().
+            acceptor.join();
             for (Socket connection : connections) {
                 connection.close();
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 
@@ -203,7 +208,7 @@ public final class LoopbackEnvironment implements AutoCloseable {
             ServerSocket socket = listeners.createServerSocket();
             socket.setReuseAddress(true);
             socket.bind(new InetSocketAddress("127.0.0.1", wanted), 512);
-            inBackground(() -> {
+            acceptor = inBackground(() -> {
                 while (true) {
                     Socket connection = socket.accept();
                     contacts.incrementAndGet();
@@ -229,7 +234,7 @@ public final class LoopbackEnvironment implements AutoCloseable {
         void run() throws IOException, InterruptedException;
     }
 
-    private static void inBackground(Task task) {
+    private static Thread inBackground(Task task) {
         Thread thread = new Thread(
                 () -> {
                     try {
@@ -241,6 +246,7 @@ public final class LoopbackEnvironment implements AutoCloseable {
                 "loopback-environment");
         thread.setDaemon(true);
         thread.start();
+        return thread;
     }
 
     private void serve(Socket connection) throws IOException, InterruptedException {
