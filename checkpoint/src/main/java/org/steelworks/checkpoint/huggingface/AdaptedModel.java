@@ -260,7 +260,7 @@ public final class AdaptedModel implements WeightSource, Closeable {
     }
 
     /** Reads the base model and verifies its digest, unless it is already verified or the adapter records no digest. */
-    void checkBase() throws IOException {
+    public void checkBase() throws IOException {
         if (!baseVerified && baseDigest != null) {
             checkBase(base.digest());
         }

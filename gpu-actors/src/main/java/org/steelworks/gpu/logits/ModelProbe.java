@@ -3,6 +3,7 @@ package org.steelworks.gpu.logits;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
@@ -33,13 +34,39 @@ public final class ModelProbe implements AutoCloseable {
      */
     public record Gradients(double loss, Map<String, HostTensor> gradients) {}
 
+    /**
+     * A model's fp32 weights. They are not copied.
+     *
+     * @param trained the weights that have gradients: the model's, or an adapter's
+     * @param base the adapter's base, or empty
+     */
+    public record Weights(FlatVectors trained, Optional<FlatVectors> base) {}
+
     private final SteelDecoder decoder;
     private final FlatVectors weights;
+    private final Optional<DeviceVectors> base;
 
-    /** @param weights fp32; they are not copied */
+    /** Computes a model without an adapter in fp32. */
     public ModelProbe(KernelLibrary library, FlatVectors weights) {
-        this.weights = weights;
-        this.decoder = new SteelDecoder(library, weights.table(), TrainSpec.Precision.FP32);
+        this(library, new Weights(weights, Optional.empty()), TrainSpec.Precision.FP32);
+    }
+
+    public ModelProbe(KernelLibrary library, Weights weights, TrainSpec.Precision precision) {
+        this.weights = weights.trained();
+        this.decoder = new SteelDecoder(library, weights.trained().table(), precision);
+        this.base = weights.base().map(decoder::bind);
+    }
+
+    private DeviceVectors bind() {
+        DeviceVectors bound = decoder.bind(weights);
+        base.ifPresent(bound::attachToBase);
+        return bound;
+    }
+
+    private DeviceVectors bindGradient(FlatVectors gradient) {
+        return decoder.placement().sharesHostMemory()
+                ? decoder.bindWithoutLoading(gradient)
+                : decoder.deviceOnlyGradient();
     }
 
     /**
@@ -52,7 +79,7 @@ public final class ModelProbe implements AutoCloseable {
         int vocabSize = decoder.table().spec().vocabSize();
         Shape shape = Shape.of(batch.batch(), batch.length(), vocabSize);
         ByteBuffer out = AlignedBuffers.allocate(DType.F32, shape.elements());
-        try (DeviceVectors deviceWeights = decoder.bind(weights)) {
+        try (DeviceVectors deviceWeights = bind()) {
             decoder.logits(batch, deviceWeights, out, cancelled);
         }
         return new HostTensor("logits", DType.F32, shape, out);
@@ -60,7 +87,7 @@ public final class ModelProbe implements AutoCloseable {
 
     /** Returns the mean cross-entropy over the targets other than {@code ignoreIndex}, or NaN if there are none. */
     public double loss(HostTensor inputIds, HostTensor targets, int ignoreIndex, BooleanSupplier cancelled) {
-        try (DeviceVectors deviceWeights = decoder.bind(weights)) {
+        try (DeviceVectors deviceWeights = bind()) {
             return decoder.loss(batch(inputIds, targets), deviceWeights, CausalLmLoss.plain(ignoreIndex), cancelled)
                     .value();
         }
@@ -69,16 +96,19 @@ public final class ModelProbe implements AutoCloseable {
     /** Loss as {@link #loss}, and its gradient with respect to every parameter. */
     public Gradients gradients(HostTensor inputIds, HostTensor targets, int ignoreIndex, BooleanSupplier cancelled) {
         FlatVectors gradient = FlatVectors.zeros(decoder.table());
-        double loss = decoder.forwardBackward(
-                        batch(inputIds, targets),
-                        weights,
-                        CausalLmLoss.plain(ignoreIndex),
-                        gradient,
-                        0,
-                        SectionListener.NONE,
-                        cancelled)
-                .value();
-        return new Gradients(loss, gradient.tensors());
+        try (DeviceVectors deviceWeights = bind();
+                DeviceVectors gradBuffers = bindGradient(gradient)) {
+            double loss = decoder.forwardBackward(
+                            batch(inputIds, targets),
+                            deviceWeights,
+                            CausalLmLoss.plain(ignoreIndex),
+                            new GradientTarget(gradBuffers, false, 1),
+                            0,
+                            section -> gradBuffers.store(section, gradient),
+                            cancelled)
+                    .value();
+            return new Gradients(loss, gradient.tensors());
+        }
     }
 
     /**
@@ -105,10 +135,8 @@ public final class ModelProbe implements AutoCloseable {
         FlatVectors gradient = FlatVectors.zeros(decoder.table());
         double loss;
         HostTensor logProbs;
-        try (DeviceVectors deviceWeights = decoder.bind(weights);
-                DeviceVectors gradBuffers = decoder.placement().sharesHostMemory()
-                        ? decoder.bindWithoutLoading(gradient)
-                        : decoder.deviceOnlyGradient()) {
+        try (DeviceVectors deviceWeights = bind();
+                DeviceVectors gradBuffers = bindGradient(gradient)) {
             SectionListener copyToHost = section -> gradBuffers.store(section, gradient);
             if (objective.kind().hasCrossEntropyLoss()) {
                 logProbs = rows.sequenceLogProbs(decoder.tokenScores(rows.batch(), deviceWeights, cancelled));
@@ -142,7 +170,7 @@ public final class ModelProbe implements AutoCloseable {
     }
 
     private TokenObjective.TokenScores tokenScores(MicroBatch batch, double temperature, BooleanSupplier cancelled) {
-        try (DeviceVectors deviceWeights = decoder.bind(weights)) {
+        try (DeviceVectors deviceWeights = bind()) {
             return decoder.tokenScores(batch, deviceWeights, false, temperature, cancelled);
         }
     }
@@ -173,6 +201,7 @@ public final class ModelProbe implements AutoCloseable {
 
     @Override
     public void close() {
+        base.ifPresent(DeviceVectors::close);
         decoder.close();
     }
 }

@@ -6,12 +6,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.HostTensor;
@@ -23,7 +26,6 @@ import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.logits.ModelProbe;
 import org.steelworks.gpu.tensor.FlatVectors;
-import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.cli.console.CommandFailure;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -74,8 +76,19 @@ public final class LogitsCommand implements Callable<Integer> {
             description = "Target value that the loss ignores (default: ${DEFAULT-VALUE}).")
     private int ignoreIndex = -100;
 
-    @Option(names = "--dtype", paramLabel = "TYPE", description = "Precision: float32 (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--dtype",
+            paramLabel = "TYPE",
+            description =
+                    "Precision: float32, or bfloat16 as in train.precision bf16-mixed (default: ${DEFAULT-VALUE}).")
     private String dtype = "float32";
+
+    @Option(
+            names = "--unmerged",
+            description =
+                    "Compute a LoRA adapter beside its base, as training does. --grads then writes the gradients of"
+                            + " the adapter instead of the merged weights.")
+    private boolean unmerged;
 
     @Mixin
     private DeviceOptions device;
@@ -85,13 +98,16 @@ public final class LogitsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if (!dtype.equals("float32")) {
-            throw new CommandFailure(
-                    CommandFailure.USAGE, "--dtype " + dtype + ": only float32 is supported; omit the option");
-        }
-        ModelDevice modelDevice = device.modelDevice();
+        ModelDevice modelDevice = device.modelDevice(
+                switch (dtype) {
+                    case "float32" -> TrainSpec.Precision.FP32;
+                    case "bfloat16" -> TrainSpec.Precision.BF16_MIXED;
+                    default ->
+                        throw new CommandFailure(
+                                CommandFailure.USAGE, "--dtype " + dtype + ": give float32 or bfloat16");
+                });
         if (objective.isRequested()) {
-            return writeResults(objective.compute(model.path(), in, grads, modelDevice));
+            return writeResults(objective.compute(model.path(), in, grads, unmerged, modelDevice));
         }
         HostTensor ids = required(IDS);
         HostTensor targets = TensorFile.read(in, TARGETS);
@@ -105,9 +121,9 @@ public final class LogitsCommand implements Callable<Integer> {
                 DeviceThread thread =
                         DeviceThread.start(modelDevice.placement(), new DeviceSettings(modelDevice.threads(), 1))) {
             check(folder.spec(), ids);
-            FlatVectors weights = folder.weights();
+            ModelProbe.Weights weights = weights(folder, unmerged);
             thread.call("logits", () -> {
-                compute(modelDevice.placement(), folder, weights, ids, targets, results);
+                compute(modelDevice, folder, weights, ids, targets, results);
                 return null;
             });
         }
@@ -144,14 +160,14 @@ public final class LogitsCommand implements Callable<Integer> {
     }
 
     private void compute(
-            Placement placement,
+            ModelDevice modelDevice,
             ModelFolder folder,
-            FlatVectors weights,
+            ModelProbe.Weights weights,
             HostTensor ids,
             HostTensor targets,
             List<HostTensor> results) {
-        try (KernelLibrary library = KernelLibrary.open(placement);
-                ModelProbe probe = new ModelProbe(library, weights)) {
+        try (KernelLibrary library = KernelLibrary.open(modelDevice.placement());
+                ModelProbe probe = new ModelProbe(library, weights, modelDevice.precision())) {
             results.add(probe.logits(ids, () -> false));
             if (grads) {
                 ModelProbe.Gradients gradients = probe.gradients(ids, targets, ignoreIndex, () -> false);
@@ -161,6 +177,24 @@ public final class LogitsCommand implements Callable<Integer> {
                 results.add(scalar("loss", probe.loss(ids, targets, ignoreIndex, () -> false)));
             }
         }
+    }
+
+    /** Reads the merged weights, or an adapter and the values that it was trained on. */
+    static ModelProbe.Weights weights(ModelFolder folder, boolean unmerged) throws IOException {
+        if (!unmerged) {
+            return new ModelProbe.Weights(folder.weights(), Optional.empty());
+        }
+        if (!(folder.source() instanceof AdaptedModel adapted)) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE, "--unmerged: " + folder.name() + " has no LoRA adapter; omit the option");
+        }
+        adapted.checkBase();
+        FlatVectors adapter = FlatVectors.zeros(
+                ParameterTable.of(folder.spec().withLora(adapted.adapter().spec())));
+        adapter.table().parameters().forEach(matrix -> adapted.adapter().read(matrix, 0, adapter.bytes(matrix)));
+        FlatVectors base = folder.derive(folder.spec(), adapted.frozenWeights(), folder.provenance())
+                .weights();
+        return new ModelProbe.Weights(adapter, Optional.of(base));
     }
 
     /** Names the gradients as the model's files name the parameters. */

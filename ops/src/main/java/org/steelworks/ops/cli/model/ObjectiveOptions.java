@@ -18,7 +18,6 @@ import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.logits.ModelProbe;
 import org.steelworks.gpu.logits.UpdateRows;
-import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.HubArguments;
 import picocli.CommandLine.Option;
@@ -86,7 +85,8 @@ final class ObjectiveOptions {
     }
 
     /** Computes the loss, the log-probabilities and optionally the gradients for the rows in a file. */
-    List<HostTensor> compute(Path model, Path in, boolean grads, ModelDevice device) throws IOException {
+    List<HostTensor> compute(Path model, Path in, boolean grads, boolean unmerged, ModelDevice device)
+            throws IOException {
         ObjectiveSpec objective = objective();
         UpdateRows rows = rows(objective.kind(), in);
         try (ModelFolder folder = ModelFolder.open(model);
@@ -94,13 +94,14 @@ final class ObjectiveOptions {
                 DeviceThread thread = DeviceThread.start(device.placement(), new DeviceSettings(device.threads(), 1))) {
             LogitsCommand.checkLength(in, folder.spec(), rows.batch().length());
             LogitsCommand.checkLength(in, referenceFolder.spec(), rows.batch().length());
-            FlatVectors weights = folder.weights();
-            FlatVectors referenceWeights = reference == null ? weights : referenceFolder.weights();
+            ModelProbe.Weights weights = LogitsCommand.weights(folder, unmerged);
+            ModelProbe.Weights referenceWeights =
+                    reference == null ? weights : LogitsCommand.weights(referenceFolder, false);
             List<HostTensor> results = new ArrayList<>();
             thread.call("update", () -> {
                 try (KernelLibrary library = KernelLibrary.open(device.placement());
-                        ModelProbe probe = new ModelProbe(library, weights);
-                        ModelProbe referenceProbe = new ModelProbe(library, referenceWeights)) {
+                        ModelProbe probe = new ModelProbe(library, weights, device.precision());
+                        ModelProbe referenceProbe = new ModelProbe(library, referenceWeights, device.precision())) {
                     ModelProbe.Update update = probe.update(rows, objective, referenceProbe, grads, () -> false);
                     results.add(LogitsCommand.scalar("loss", update.loss()));
                     results.add(update.logProbs());

@@ -12,13 +12,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.SafetensorsReader;
+import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.HostTensor;
 import org.steelworks.core.tensor.Shape;
@@ -74,6 +77,54 @@ class LogitsCommandTest {
                     .as(name)
                     .isLessThanOrEqualTo(tolerance);
         }
+    }
+
+    /**
+     * While B is zero, its gradient is alpha / rank times G A^T, with Steel-LLM's gradient G of the base matrix. In fp32
+     * only the order of sums differs. bf16 has at least one rounding of up to 0.4 %, which this narrow model
+     * amplifies by a factor that depends on the CPU. Its limit is the self-test's, and a misread operand errs by 100 %.
+     */
+    @ParameterizedTest
+    @CsvSource({"float32, 0, 1e-4", "bfloat16, 5e-4, 0.15"})
+    void anUnmergedAdapterHasItsOwnGradients(String dtype, double minError, double maxError) throws IOException {
+        String module = "model.layers.0.self_attn.k_proj";
+        HostTensor full = TensorFile.readNumeric(TinyModel.golden("raw_raw/grads.safetensors"), module + ".weight");
+        int outputs = (int) full.shape().extent(0);
+        int inputs = (int) full.shape().extent(1);
+        ByteBuffer a = AlignedBuffers.allocate(DType.F32, inputs);
+        new Random(1).doubles(inputs).forEach(value -> a.putFloat((float) (value - 0.5)));
+        Path adapter = Files.createDirectories(folder.resolve("adapter"));
+        Files.writeString(
+                adapter.resolve("adapter_config.json"),
+                """
+                {"peft_type": "LORA", "task_type": "CAUSAL_LM", "r": 1, "lora_alpha": 2, "target_modules": ["%s"],
+                 "base_model_name_or_path": "%s"}"""
+                        .formatted(module, TinyModel.golden("raw_raw")));
+        String stored = "base_model.model." + module;
+        ByteBuffer b = AlignedBuffers.allocate(DType.F32, outputs);
+        TensorFile.write(
+                adapter.resolve("adapter_model.safetensors"),
+                List.of(
+                        new HostTensor(stored + ".lora_A.weight", DType.F32, Shape.of(1, inputs), a.flip()),
+                        new HostTensor(stored + ".lora_B.weight", DType.F32, Shape.of(outputs, 1), b)));
+        Path in = TinyModel.golden("raw_raw/io.safetensors");
+        Path out = folder.resolve("out.safetensors");
+
+        List<Object> arguments = List.of("logits", "--model", adapter, "--in", in, "--out", out, "--grads");
+        CliRun run = CliRun.of(with(arguments, "--ignore-index", 500, "--unmerged", "--dtype", dtype));
+
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        assertThat(names(out))
+                .containsExactlyInAnyOrder(
+                        "logits", "loss", "grad." + module + ".lora_A.weight", "grad." + module + ".lora_B.weight");
+        FloatBuffer g = floats(TinyModel.golden("raw_raw/grads.safetensors"), module + ".weight");
+        float[] expected = new float[outputs];
+        for (int i = 0; i < outputs * inputs; i++) {
+            expected[i / inputs] += 2 * g.get(i) * a.getFloat(i % inputs * Float.BYTES);
+        }
+        double largest = absError(FloatBuffer.allocate(outputs), FloatBuffer.wrap(expected));
+        assertThat(absError(floats(out, "grad." + module + ".lora_B.weight"), FloatBuffer.wrap(expected)) / largest)
+                .isBetween(minError, maxError);
     }
 
     @Test
@@ -255,10 +306,12 @@ class LogitsCommandTest {
         assertThat(logits(other, out).err()).contains("there is no tensor input_ids");
         assertThat(out).doesNotExist();
 
-        CliRun bf16Run = CliRun.of(
-                "logits", "--model", TinyModel.golden("raw_raw"), "--in", other, "--out", out, "--dtype", "bfloat16");
-        assertThat(bf16Run.exitCode()).isEqualTo(2);
-        assertThat(bf16Run.err()).contains("float32");
+        CliRun fp16Run = CliRun.of(
+                "logits", "--model", TinyModel.golden("raw_raw"), "--in", other, "--out", out, "--dtype", "float16");
+        assertThat(fp16Run.exitCode()).isEqualTo(2);
+        assertThat(fp16Run.err()).contains("give float32 or bfloat16");
+        assertThat(refused(file(DType.I64, Shape.of(1, 3), 4, 5, 6), "--unmerged"))
+                .contains("has no LoRA adapter");
         CliRun noModel = CliRun.of("logits", "--model", folder.resolve("none"), "--in", other, "--out", out);
         assertThat(noModel.exitCode()).isNotZero();
     }
