@@ -29,6 +29,9 @@ public record Fingerprint(Map<String, String> items) {
      */
     public static final String CORRECTION = "bf16.single_columns";
 
+    /** The item of a CPU run that upcasts all bf16 matmuls, because the CPU's own failed the self-test. */
+    public static final String FAILED_MATMULS = "bf16.failed_matmuls";
+
     public Fingerprint {
         items = java.util.Collections.unmodifiableMap(new TreeMap<>(items));
     }

@@ -123,7 +123,7 @@ public final class WorkerProtocol {
      *
      * @param inGeneration the worker's current generation, or 0 if it has none
      * @param peakFlops the device's peak FLOP/s, or NaN if unknown
-     * @param fallback why the worker has chosen the stock kernels instead of the fused ones, or empty
+     * @param fallback why the worker has the stock kernels instead of the fused ones, or upcast matmuls, or empty
      */
     public record Offered(
             RunId run,

@@ -11,6 +11,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.device.DeviceKind;
+import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
@@ -273,12 +274,14 @@ final class WorkerRoster {
         }
         boolean first = chapters.current().fingerprint() == null;
         Optional<Reason> difference = chapters.checkFingerprint(offered.fingerprint(), hasRecordedSteps);
+        boolean upcasts = offered.fingerprint().items().containsKey(Fingerprint.FAILED_MATMULS);
         if (difference.isPresent()) {
             chapters.mismatchedWorkers().refused(slot, offered.fingerprint());
             ChapterRule.Decision decision = chapters.mismatchedWorkers().decide(slots.memberCount(), nowNs());
+            ReasonCode failure = upcasts ? ReasonCode.BF16_MATMULS_FAILED : ReasonCode.FUSED_KERNELS_FAILED;
             Reason cause = offered.fallback().isEmpty()
                     ? difference.get()
-                    : ReasonCode.FUSED_KERNELS_FAILED.of(offered.fallback()).and(difference.get());
+                    : failure.of(offered.fallback()).and(difference.get());
             refuse(slot, offered.member(), cause.and(decision.reason()));
             return;
         }
@@ -288,7 +291,7 @@ final class WorkerRoster {
                     machine.generationNumber(),
                     offered.member().worker().toString(),
                     0,
-                    ReasonCode.STOCK_KERNELS.of(offered.fallback())));
+                    (upcasts ? ReasonCode.UPCAST_MATMULS : ReasonCode.STOCK_KERNELS).of(offered.fallback())));
         }
         Member currentMember = slots.memberOf(slot);
         if (currentMember != null

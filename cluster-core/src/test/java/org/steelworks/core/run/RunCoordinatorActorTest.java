@@ -512,6 +512,28 @@ class RunCoordinatorActorTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    void shouldNeverMixWorkersWhoseSelfTestsDisagree(boolean firstUpcasts) {
+        Map<String, String> items = new HashMap<>(FINGERPRINT.items());
+        items.put(Fingerprint.FAILED_MATMULS, "upcast");
+        Fingerprint upcasting = new Fingerprint(items);
+        launch(2, 1);
+        worker(firstUpcasts ? upcasting : FINGERPRINT);
+        await().atMost(DEADLINE).until(() -> status().claimed() == 1);
+        ScriptedWorker other = worker(firstUpcasts ? FINGERPRINT : upcasting);
+
+        await().atMost(DEADLINE).until(() -> !other.eventLog.isEmpty());
+
+        assertThat(other.eventLog.get(0)).startsWith("release").contains(Fingerprint.FAILED_MATMULS);
+        String expected = firstUpcasts
+                ? "warning: the run computes its bf16 matmuls in fp32"
+                : "the bf16 matmuls of the CPU failed their self-test";
+        await().atMost(DEADLINE).untilAsserted(() -> assertThat(withDiskLock(() -> List.copyOf(disk.events)))
+                .extracting(RunNotice::reason)
+                .anyMatch(reason -> reason.contains(expected) && reason.contains("a gradient differs")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
     void shouldBeginAChapterUnaskedOnlyIfTheStepsMayLackTheCorrection(boolean mayLackCorrection) {
         launch(2, 1);
         worker(FINGERPRINT);

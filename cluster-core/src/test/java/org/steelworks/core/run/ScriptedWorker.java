@@ -250,7 +250,9 @@ final class ScriptedWorker {
                 currentGeneration,
                 1e9,
                 WorkerMemory.UNKNOWN,
-                Reason.NONE));
+                fingerprint.items().containsKey(Fingerprint.FAILED_MATMULS)
+                        ? Reason.plain("a gradient differs")
+                        : Reason.NONE));
     }
 
     private void sendToCoordinator(WorkerProtocol.FromWorker message) {

@@ -8,10 +8,17 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.tensor.Placement;
 
 /** Decides whether a model's bf16 matmuls run on fp32 copies of their operands. */
-public final class Bfloat16Matmuls {
-    private Bfloat16Matmuls() {}
+public enum Bfloat16Matmuls {
+    /** They do where the CPU lacks bf16 instructions, and for the shapes that it is known to compute wrongly. */
+    BY_CPU_AND_SHAPE,
+    NATIVE,
+    UPCAST;
 
-    /** Whether the kernels upcast the operands for this model on this machine's device. */
+    boolean upcasts(ParameterTable table, Placement placement) {
+        return this == UPCAST || (this == BY_CPU_AND_SHAPE && areUpcast(table, placement));
+    }
+
+    /** Whether the kernels upcast the operands for this model on this machine's device, unless a self-test fails. */
     public static boolean areUpcast(ParameterTable table, Placement placement) {
         return placement != Placement.CUDA && areUpcast(table, CpuInfo.read());
     }

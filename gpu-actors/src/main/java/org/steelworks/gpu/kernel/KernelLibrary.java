@@ -12,6 +12,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.kernel.fused.FusedOperators;
@@ -71,6 +74,8 @@ public final class KernelLibrary implements AutoCloseable {
             Map.entry("lora_forward", "fused_lora_forward"),
             Map.entry("mixture_forward", "fused_mixture_forward"));
 
+    private static final Logger LOG = LoggerFactory.getLogger(KernelLibrary.class);
+
     private final DeviceMemory memory;
     /** Null for the stock kernels. */
     private final FusedOperators operators;
@@ -87,6 +92,9 @@ public final class KernelLibrary implements AutoCloseable {
     private FusedSource untriedNf4Source;
 
     private Optional<Nf4Kernel> nf4Kernel = Optional.empty();
+    private Optional<String> nf4KernelFailure = Optional.empty();
+
+    private final Bfloat16Matmuls matmuls;
 
     private KernelLibrary(DeviceMemory memory, PtSymbolBlock module, KernelSource source, FusedOperators operators) {
         this.operators = operators;
@@ -96,6 +104,19 @@ public final class KernelLibrary implements AutoCloseable {
         this.overwriteMode = memory.integers(0);
         this.accumulateMode = memory.integers(1);
         this.deviceTemplate = memory.zeros(1);
+        this.matmuls = Bfloat16Matmuls.BY_CPU_AND_SHAPE;
+    }
+
+    /** A view has no kernel for NF4. */
+    private KernelLibrary(KernelLibrary loaded, Bfloat16Matmuls matmuls) {
+        this.operators = loaded.operators;
+        this.memory = loaded.memory;
+        this.module = loaded.module;
+        this.source = loaded.source;
+        this.overwriteMode = loaded.overwriteMode;
+        this.accumulateMode = loaded.accumulateMode;
+        this.deviceTemplate = loaded.deviceTemplate;
+        this.matmuls = matmuls;
     }
 
     /** Opens the kernels for the CPU, which works directly on Java's buffers. See {@link #open(Placement)}. */
@@ -239,10 +260,31 @@ public final class KernelLibrary implements AutoCloseable {
      */
     public Optional<Nf4Kernel> nf4Kernel() {
         if (untriedNf4Source != null && Nf4Kernel.isOn(System.getenv().getOrDefault(Nf4Kernel.VARIABLE, ""))) {
-            nf4Kernel = Nf4Kernel.open(this, untriedNf4Source);
+            nf4Kernel = Nf4Kernel.open(this, untriedNf4Source, this::dropNf4Kernel);
         }
         untriedNf4Source = null;
         return nf4Kernel;
+    }
+
+    /** Leaves NF4 to libtorch's operators, and logs a warning. No base that was loaded with the kernel may be in use. */
+    public void dropNf4Kernel(String failure) {
+        LOG.warn(
+                "libtorch's operators expand NF4, which is slower and gives the same results, because the fused"
+                        + " kernels failed: {}",
+                failure);
+        nf4Kernel.ifPresent(Nf4Kernel::close);
+        nf4Kernel = Optional.empty();
+        nf4KernelFailure = Optional.of(failure);
+    }
+
+    /** Why the kernel for NF4 was dropped, or empty. */
+    public Optional<String> nf4KernelFailure() {
+        return nf4KernelFailure;
+    }
+
+    /** Returns a view of this library that expands NF4 with libtorch's operators. Do not close it. */
+    public KernelLibrary withoutNf4Kernel() {
+        return new KernelLibrary(this, matmuls);
     }
 
     /** The set that this library has: FUSED or STOCK. */
@@ -274,6 +316,16 @@ public final class KernelLibrary implements AutoCloseable {
     /** Returns a tensor that tells a kernel which device to use. The library owns it. */
     public DeviceTensor deviceTemplate() {
         return deviceTemplate;
+    }
+
+    /** Returns a view of a CPU's library whose models compute their bf16 matmuls in the given way. Close only one of them. */
+    public KernelLibrary with(Bfloat16Matmuls other) {
+        return new KernelLibrary(this, other);
+    }
+
+    /** Whether a model's bf16 matmuls run on fp32 copies of their operands. */
+    public boolean upcastsMatmuls(ParameterTable table) {
+        return matmuls.upcasts(table, memory.placement());
     }
 
     public DeviceMemory memory() {

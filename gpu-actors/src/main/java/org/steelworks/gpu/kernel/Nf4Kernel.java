@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -85,11 +86,11 @@ public final class Nf4Kernel implements AutoCloseable {
     }
 
     /**
-     * Compiles and tests the kernel. If either fails, this logs a warning and returns empty.
+     * Compiles and tests the kernel. If either fails, this reports why and returns empty.
      *
      * @throws IllegalStateException if the GPU reports a fault, or has too little memory
      */
-    static Optional<Nf4Kernel> open(KernelLibrary library, FusedSource source) {
+    static Optional<Nf4Kernel> open(KernelLibrary library, FusedSource source, Consumer<String> failure) {
         try {
             Nf4Kernel kernel = new Nf4Kernel(library, source);
             try {
@@ -100,19 +101,24 @@ public final class Nf4Kernel implements AutoCloseable {
             }
             return Optional.of(kernel);
         } catch (RuntimeException | LinkageError e) {
-            Optional<DeviceFault> fault = DeviceFault.of(e).map(DeviceFault::blamingFusedKernels);
-            if (fault.isPresent()) {
-                if (fault.get().blamesFusedKernels()) {
-                    LOG.error("the fused kernel for NF4 crashed in its test: set {}=off to do without it", VARIABLE);
-                }
-                throw new IllegalStateException(fault.get().text(), e);
-            }
-            LOG.warn(
-                    "libtorch's operators expand NF4, which is slower and gives the same results, because the fused"
-                            + " kernels failed: {}",
-                    String.valueOf(e.getMessage()).lines().findFirst().orElse(""));
+            rethrowFault(e);
+            failure.accept(String.valueOf(e.getMessage()).lines().findFirst().orElse(""));
             return Optional.empty();
         }
+    }
+
+    /**
+     * Handles an error from a test of the kernel.
+     *
+     * @throws IllegalStateException if the error is a fault of the GPU. A crash then blames the fused kernels.
+     */
+    public static void rethrowFault(Throwable error) {
+        DeviceFault.of(error).map(DeviceFault::blamingFusedKernels).ifPresent(fault -> {
+            if (fault.blamesFusedKernels()) {
+                LOG.error("the fused kernel for NF4 crashed in its test: set {}=off to do without it", VARIABLE);
+            }
+            throw new IllegalStateException(fault.text(), error);
+        });
     }
 
     /** The answers are those of the stock kernel on this GPU, because stored runs have its bits. */

@@ -6,7 +6,6 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
-import org.steelworks.gpu.kernel.Bfloat16Matmuls;
 import org.steelworks.gpu.kernel.Kernel;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.objective.CausalLmLoss;
@@ -43,8 +42,8 @@ final class Network implements AutoCloseable {
         this.spec = table.spec();
         this.library = library;
         this.memory = library.memory();
-        this.dims = constants.own(memory.integers(
-                KernelLayout.dims(table.base(), Bfloat16Matmuls.areUpcast(table, memory.placement()), arithmetic)));
+        this.dims = constants.own(
+                memory.integers(KernelLayout.dims(table.base(), library.upcastsMatmuls(table), arithmetic)));
         DeviceTensor eps = constants.own(memory.doubles(spec.rmsNormEps()));
         WeightCast weightCast = new WeightCast(library, precision);
         this.positions = new PositionInputs(library, spec);

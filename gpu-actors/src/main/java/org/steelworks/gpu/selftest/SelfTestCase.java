@@ -11,6 +11,7 @@ import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.BlockSpec;
+import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.LayerType;
@@ -115,7 +116,7 @@ public record SelfTestCase(
         return new SelfTestCase(name, table, precision, all, runArithmetic);
     }
 
-    private static ModelSpec scaledDown(ModelSpec model, int positions) {
+    static ModelSpec scaledDown(ModelSpec model, int positions) {
         ModelSpec narrow = narrowed(model);
         if (!model.needsGeneralBlock(positions)) {
             return narrow.toBuilder().layers(1).window(0).build();
@@ -239,6 +240,32 @@ public record SelfTestCase(
         return List.of(
                 new SelfTestCase("delta rule, gated attention", ParameterTable.of(deltaRule), precision, passes),
                 new SelfTestCase("convolution, window", ParameterTable.of(window), precision, passes));
+    }
+
+    /** What fine-tuning adds to a model: the smallest rank, a 4-bit base, and for the stock kernels a teacher. */
+    public static Map<String, RealMicroBatch> ofFineTuning(TrainSpec.Precision precision, TrainSpec.Kernels set) {
+        ModelSpec model = small(64).build();
+        Map<String, RealMicroBatch> cases = new LinkedHashMap<>();
+        cases.put("LoRA of rank 1", examples(model.withLora(LoraSpec.allLinear(model, 1, 1)), precision));
+        cases.put("LoRA on NF4", onNf4(precision));
+        if (set == TrainSpec.Kernels.STOCK) {
+            // This beta has the terms of both KL divergences.
+            DistillSpec distill = new DistillSpec(small(32).build(), 0.5, 0.5, 1, 0, 1, List.of());
+            cases.put("distillation", examples(model, precision).withTeacher(distill, false));
+            cases.put("distillation with end tokens", examples(model, precision).withTeacher(distill, true));
+        }
+        return cases;
+    }
+
+    public static RealMicroBatch onNf4(TrainSpec.Precision precision) {
+        ModelSpec model = small(64).build();
+        LoraSpec lora = LoraSpec.allLinear(model, LORA_RANK, LORA_RANK).withBase(LoraSpec.BaseFormat.NF4);
+        return examples(model.withLora(lora), precision);
+    }
+
+    private static RealMicroBatch examples(ModelSpec model, TrainSpec.Precision precision) {
+        return RealMicroBatch.of(model, precision, Arithmetic.NEWEST, 2, SEQUENCE_LENGTH / 2)
+                .with(SelfTestRows.EXAMPLES);
     }
 
     private static ModelSpec.Builder small(int headSize) {

@@ -2,6 +2,7 @@ package org.steelworks.gpu.selftest;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -25,6 +26,12 @@ public final class SelfTestRule {
      * SelfTestTest verifies that the bf16 rounding error stays below a third of this.
      */
     static final double NORM_TOLERANCE = 0.075;
+
+    /**
+     * Some gradients are zero whatever the weights are, such as that of a key's bias without RoPE. Their rounding error is
+     * below 1 % of the median gradient. An error is therefore relative to at least this share of that median.
+     */
+    static final double GRADIENT_FLOOR = 0.1;
 
     /**
      * The name of the result that must be bit-identical to {@link #BATCHED_LOGITS}. A case without generation has
@@ -107,18 +114,37 @@ public final class SelfTestRule {
                 norm);
     }
 
-    /** Describes how the fused kernels' results differ from the stock kernels', unless they are within the tolerances. */
-    static Optional<String> disagreement(
-            Map<String, float[]> fused, Map<String, float[]> stock, TrainSpec.Precision precision) {
-        Deviation distance = maxDeviation(fused, stock, SelfTestRule::distance);
-        return Verdict.toleranceViolation(
-                "in a real micro-batch, the " + distance.result,
-                "the stock kernels'",
-                distance.relativeError,
-                tolerance(precision));
+    /** Returns the relative error of the losses and of each parameter's gradient. NaN counts as infinite. */
+    static Map<String, Double> errors(RealMicroBatch.Result actual, RealMicroBatch.Result reference) {
+        double[] norms = reference.gradients().values().stream()
+                .mapToDouble(SelfTestRule::norm)
+                .sorted()
+                .toArray();
+        double floor = GRADIENT_FLOOR * norms[norms.length / 2];
+        Map<String, Double> errors = new LinkedHashMap<>();
+        errors.put("loss", relative(distance(actual.losses(), reference.losses()), norm(reference.losses())));
+        reference
+                .gradients()
+                .forEach((name, expected) -> errors.put(
+                        name,
+                        relative(distance(actual.gradients().get(name), expected), Math.max(norm(expected), floor))));
+        return errors;
     }
 
-    private static double tolerance(TrainSpec.Precision precision) {
+    /** Describes the result with the largest of these errors, if that is beyond the tolerance. */
+    static Optional<String> describe(Map<String, Double> errors, String reference, TrainSpec.Precision precision) {
+        return errors.entrySet().stream()
+                .max(Map.Entry.comparingByValue())
+                .flatMap(worst -> Verdict.toleranceViolation(
+                        "the " + worst.getKey(), reference, worst.getValue(), tolerance(precision)));
+    }
+
+    private static double relative(double absolute, double size) {
+        double relative = absolute == 0 ? 0 : absolute / size;
+        return Double.isNaN(relative) ? Double.POSITIVE_INFINITY : relative;
+    }
+
+    static double tolerance(TrainSpec.Precision precision) {
         return precision == TrainSpec.Precision.FP32 ? FP32_TOLERANCE : BF16_TOLERANCE;
     }
 
@@ -127,8 +153,7 @@ public final class SelfTestRule {
         Deviation maxDeviation = new Deviation(-1, "");
         for (Map.Entry<String, float[]> expected : cpu.entrySet()) {
             double absolute = measure.applyAsDouble(device.get(expected.getKey()), expected.getValue());
-            double relative = absolute == 0 ? 0 : absolute / norm(expected.getValue());
-            double relativeError = Double.isNaN(relative) ? Double.POSITIVE_INFINITY : relative;
+            double relativeError = relative(absolute, norm(expected.getValue()));
             if (relativeError > maxDeviation.relativeError) {
                 maxDeviation = new Deviation(relativeError, expected.getKey());
             }
@@ -139,7 +164,8 @@ public final class SelfTestRule {
     private static double distance(float[] actual, float[] expected) {
         double sumOfSquares = 0;
         for (int i = 0; i < expected.length; i++) {
-            sumOfSquares += Math.pow((double) actual[i] - expected[i], 2);
+            double difference = (double) actual[i] - expected[i];
+            sumOfSquares += difference * difference;
         }
         return Math.sqrt(sumOfSquares);
     }

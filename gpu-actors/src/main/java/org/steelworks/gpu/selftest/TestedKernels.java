@@ -71,7 +71,13 @@ public record TestedKernels(KernelLibrary library, Digest128 digest, Reason fall
         try {
             Digest128 digest = SelfTest.requirePass(cpu, gpu, small);
             if (real != null) {
-                SelfTest.requirePass(gpu, real);
+                // This comes first, so that a wrong expansion does not cost the whole fused set.
+                SelfTest.testNf4Kernel(gpu, real);
+                // The small case has no teacher, and one rank and base format. Stored fingerprints have its digest.
+                if (real.table().spec().hasLora() || real.distill().isPresent()) {
+                    SelfTest.requireMatch(cpu, gpu, SelfTestSize.scaledDown(real));
+                }
+                SelfTest.requirePass(cpu, gpu, real);
             }
             return new TestedKernels(gpu, digest, fallback);
         } catch (RuntimeException | LinkageError e) {

@@ -21,6 +21,20 @@ public final class UnusedPages {
 
     private UnusedPages() {}
 
+    /** Releases the pages of all memory that has been freed, but that the native allocator still retains. */
+    public static void releaseFreed() {
+        if (!Platform.isLinux()) {
+            return;
+        }
+        try {
+            NativeLibrary.getInstance(Platform.C_LIBRARY_NAME)
+                    .getFunction("malloc_trim")
+                    .invokeInt(new Object[] {0L});
+        } catch (LinkageError e) {
+            LOG.warn("freed memory stays with this worker, because the C library cannot be called", e);
+        }
+    }
+
     /** The contents of the buffers are undefined afterwards. */
     public static void release(List<ByteBuffer> buffers) {
         if (!Platform.isLinux()) {

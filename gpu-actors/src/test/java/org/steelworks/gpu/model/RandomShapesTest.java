@@ -12,23 +12,29 @@ import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.steelworks.core.id.RunId;
 import org.steelworks.core.model.LoraAdapter;
 import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.BlockModels;
 import org.steelworks.gpu.fixture.BoundModel;
 import org.steelworks.gpu.fixture.CpuLogits;
 import org.steelworks.gpu.fixture.EditedKernels;
 import org.steelworks.gpu.fixture.Examples;
+import org.steelworks.gpu.fixture.MuonSetups;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.PlainModel;
 import org.steelworks.gpu.fixture.Tape;
 import org.steelworks.gpu.fixture.WholeResults;
 import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.selftest.RealMicroBatch;
+import org.steelworks.gpu.selftest.SelfTest;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.vector.PackedWeights;
@@ -135,11 +141,28 @@ class RandomShapesTest {
         checkLibtorch("fp32", BoundModel.of(library, base, trained, TrainSpec.Precision.FP32), shape, fp32);
         checkLibtorch("bf16", BoundModel.of(library, base, trained, TrainSpec.Precision.BF16_MIXED), shape, bf16);
         checkLibtorch("upcast", BoundModel.of(upcasting, base, trained, TrainSpec.Precision.BF16_MIXED), shape, bf16);
+        checkSelfTest(library, shape);
         fp32.check("CPU decoder", LOGITS, CpuLogits.of(base, trained, first));
         if (shape.table().spec().hasLora()) {
             FlatVectors merged = merged(trained);
             fp32.check("merged weights", LOGITS, CpuLogits.of(merged, merged, first));
         }
+    }
+
+    /** The products of these shapes are right, so an alarm of a run's self-test would be false. */
+    private static void checkSelfTest(KernelLibrary library, RandomShape.Case shape) {
+        int length = shape.examples().get(0).length;
+        RunSetup setup = new RunSetup(
+                new RunId("shape"),
+                shape.table().spec(),
+                MuonSetups.train(null, TrainSpec.Precision.BF16_MIXED, TrainSpec.Device.CPU),
+                length,
+                "",
+                "",
+                1,
+                0,
+                length % 2 == 0 ? null : new ObjectiveSpec(length + 1, new ObjectiveSpec.Sft()));
+        assertThat(SelfTest.reasonToUpcast(library, RealMicroBatch.of(setup))).isEmpty();
     }
 
     /** Closes the model. */

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.steelworks.core.spec.TrainSpec.Precision.BF16_MIXED;
 
-import java.util.Map;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -76,7 +75,7 @@ class CudaKernelChoiceSystemTest {
                     .open(Placement.CUDA)) {
                 SelfTest.requirePass(cpu, gpu, SMALL);
 
-                assertThatThrownBy(() -> SelfTest.requirePass(gpu, REAL))
+                assertThatThrownBy(() -> SelfTest.requirePass(cpu, gpu, REAL))
                         .hasMessageContaining("two computations of a real micro-batch gave different bits");
             }
         });
@@ -95,13 +94,7 @@ class CudaKernelChoiceSystemTest {
                             .maxPositions(1024)
                             .build();
                     RealMicroBatch batch = RealMicroBatch.of(model, precision, Arithmetic.NEWEST, 1, 1024);
-                    Map<String, float[]> actual = batch.compute(fused).samples();
-                    SelfTestRule.Verdict verdict = SelfTestRule.judge(
-                            actual, actual, batch.compute(stock).samples(), precision);
-
-                    assertThat(verdict.maxRelativeError())
-                            .as("%s: %s", test.name(), verdict.worstResult())
-                            .isLessThan(verdict.tolerance() / 3);
+                    GradientCheckTest.assertSound(test.name(), batch, fused, stock);
                 }
             }
         });

@@ -116,8 +116,8 @@ class SelfTestTest {
 
                 assertThatThrownBy(() -> SelfTest.requirePass(cpu, device, test))
                         .hasMessageContaining("differs from the CPU's");
-                assertThat(real.compute(device).digest())
-                        .isNotEqualTo(real.compute(sound).digest());
+                assertThat(real.compute(device, 0).digest())
+                        .isNotEqualTo(real.compute(sound, 0).digest());
             }
         });
     }

@@ -66,6 +66,11 @@ public final class ParameterTable {
         return table;
     }
 
+    /** Returns the table of another model, whose embedding and head are split above the same size. */
+    public ParameterTable withSpec(ModelSpec other) {
+        return of(other, maxVectorElements);
+    }
+
     public ModelSpec spec() {
         return spec;
     }

@@ -123,6 +123,9 @@ public enum ReasonCode {
     STOCK_KERNELS("warning: the run uses the stock kernels, which are slower, because the fused ones failed:"
             + " {0}. For a full report, run steel doctor --gpu"),
     FUSED_KERNELS_FAILED("the fused kernels failed: {0}"),
+    UPCAST_MATMULS("warning: the run computes its bf16 matmuls in fp32, which takes more time and memory, because the"
+            + " CPU failed its self-test: {0}. The results are correct. Please report the CPU and the model"),
+    BF16_MATMULS_FAILED("the bf16 matmuls of the CPU failed their self-test: {0}"),
     GPU_ERROR("GPU {0} failed: {1}"),
     GPU_RETIRED("{0}. This has happened {1} times, so the GPU is retired: check it with nvidia-smi and"
             + " steel doctor --gpu, then restart the worker"),

@@ -24,10 +24,14 @@ public final class AlignedBuffers {
             throw new IllegalArgumentException("a buffer holds at most " + (Integer.MAX_VALUE - ALIGNMENT) + " bytes, "
                     + bytes + " were asked for: split the vector");
         }
-        ByteBuffer raw = ByteBuffer.allocateDirect((int) bytes + ALIGNMENT - 1);
+        return alignedPart(ByteBuffer.allocateDirect((int) bytes + ALIGNMENT - 1));
+    }
+
+    /** Returns the aligned part of a direct buffer that has {@link #ALIGNMENT} - 1 spare bytes. */
+    public static ByteBuffer alignedPart(ByteBuffer raw) {
         int misalignment = raw.alignmentOffset(0, ALIGNMENT);
         int first = misalignment == 0 ? 0 : ALIGNMENT - misalignment;
-        return raw.slice(first, (int) bytes).order(ByteOrder.LITTLE_ENDIAN);
+        return raw.slice(first, raw.capacity() - ALIGNMENT + 1).order(ByteOrder.LITTLE_ENDIAN);
     }
 
     /** A zeroed direct buffer of {@code count} elements. */

@@ -54,7 +54,7 @@ public record RunNotice(Type type, long generation, String worker, long step, Re
         AUDITED,
         DISPUTED,
         UNVERIFIED,
-        /** A new run uses the stock kernels, because the fused ones failed. */
+        /** A new run uses the stock kernels or upcast matmuls, because the faster ones failed. */
         KERNELS,
         /** A finished run has computed its doubtful steps again. */
         REPAIRED,

@@ -259,6 +259,10 @@ class CudaCommandsSystemTest {
         assertWorkOfAStep(report.at("/speed/step/parts"));
         assertThat(report.at("/fused/self_test")).hasSize(26).noneMatch(test -> test.has("error"));
         assertThat(report.at("/fused/known_answers/failure").asText()).contains("the kernel add does not give");
+        assertThat(report.path("fine_tuning")).hasSize(8).noneMatch(test -> test.has("error"));
+        assertThat(report.at("/fused/fine_tuning")).hasSize(4).noneMatch(test -> test.has("error"));
+        assertThat(report.at("/fused/nf4_kernel/tested").asBoolean()).isTrue();
+        assertThat(output).contains("fused, the kernel for NF4: ");
         assertThat(report.at("/real_micro_batch/passed").asBoolean())
                 .as("zeros repeat")
                 .isTrue();

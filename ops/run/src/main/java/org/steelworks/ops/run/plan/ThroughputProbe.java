@@ -214,7 +214,10 @@ public final class ThroughputProbe {
         int[] tokens = random.ints((long) shape.sequences() * (shape.length() + 1), 0, model.vocabSize())
                 .toArray();
         RepeatingWeights weights = new RepeatingWeights(ParameterTable.of(model), SEED);
-        try (RunDevice device = RunDevice.open(library, setup, weights, BufferSource.PRIVATE, null)) {
+        // Only a GPU needs its self-test here, which chooses its kernels.
+        try (RunDevice device = train.device() == TrainSpec.Device.CUDA
+                ? RunDevice.open(library, setup, weights, BufferSource.PRIVATE, null)
+                : new RunDevice(library, library, setup, weights, BufferSource.PRIVATE, null)) {
             TrainStep step =
                     new TrainStep(device, StepSpecs.of(setup, device.memory().buckets()));
             step.load(Base.initial());
