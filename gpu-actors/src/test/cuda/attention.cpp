@@ -51,7 +51,7 @@ void check_implemented(const Call& call) {
     TORCH_CHECK(call.value("dropout_p").toDouble() == 0, "stand-in: attention with dropout is not implemented");
     TORCH_CHECK(!call.has("cu_seqlens_q") || (call.has("seqlen_k") && !call.value("compute_log_sumexp").toBool()),
                 "stand-in: attention with cu_seqlens_q is implemented only with seqlen_k, and without log-sum-exps");
-    for (const char* name : {"alibi_slopes", "window_size", "window_size_left", "window_size_right"}) {
+    for (const char* name : {"alibi_slopes", "window_size"}) {
         TORCH_CHECK(!call.has(name), "stand-in: attention with ", name, " is not implemented");
     }
 }
@@ -169,6 +169,13 @@ Tensor scores(const Call& call, const Sequence& sequence) {
         all.add_(call.tensor("bias")[sequence.queries.row]);
     }
     const Tensor hidden = all.new_ones(all.sizes().slice(1), at::kBool).triu_(keys_of_first_query(call, sequence));
+    if (call.has("window_size_left")) {
+        TORCH_CHECK(call.value("is_causal").toBool() && call.number("window_size_right") == 0,
+                    "stand-in: a window is implemented only for causal attention");
+        // A query sees its own key, and window_size_left keys before it.
+        const int64_t own_key = keys_of_first_query(call, sequence) - 1;
+        hidden.logical_or_(hidden.new_ones(hidden.sizes()).tril_(own_key - call.number("window_size_left") - 1));
+    }
     return all.masked_fill_(hidden, -INFINITY);
 }
 

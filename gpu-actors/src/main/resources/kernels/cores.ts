@@ -5,7 +5,8 @@
 # state and ends with one, and nothing else passes between spans. A state is two tensors, which are empty at the start
 # of a sequence. No core modifies a state, so sequences may share one.
 # `spans` has two integers for each span: its length, and the span whose final state it continues. Together, the spans
-# cover all B * S tokens in order. If `spans` is empty, each row is a sequence, and the rows form one batched span.
+# cover all B * S tokens in order. If `spans` is empty, each row is a new sequence.
+# A span that continues another is never continued itself. spans.ts runs the cores on batches of spans.
 # In generation, `states` has the initial states of the spans that are not idle.
 #
 # `positions` is [cos, sin, query_scale]. cos and sin are those of layer.ts, for the rotated part of a head. query_scale
@@ -13,7 +14,7 @@
 
 # What a span may continue, besides an earlier span. Span i has the code FIRST_SPAN + i.
 NEW_SEQUENCE = 0
-IDLE_SPAN = 1  # padding, whose result is zero
+IDLE_SPAN = 1  # padding, whose result is not used
 GIVEN_STATE = 2
 FIRST_SPAN = 3
 
@@ -152,7 +153,7 @@ def convolution_span(self, z: Tensor, own: Tensor, state: List[Tensor], plan: Li
 
 # exp(x) for x <= 0. Results below 2e-22 become 0, because a CPU is slow with the subnormal products that they cause.
 def decay_factor(self, x: Tensor) -> Tensor:
-    return x.masked_fill(x < -50.0, -math.inf).exp()
+    return F.threshold(x, -50.0, -math.inf).exp()
 
 
 # The gated delta rule, in fp32. For each token, it computes:
@@ -161,11 +162,15 @@ def decay_factor(self, x: Tensor) -> Tensor:
 #   result = q memory
 # q and k are [R, H, S, E], v is [R, H, S, V], log_decay and strength are [R, H, S, 1], and memory is [R, H, E, V].
 # The writes within a chunk of tokens are the solution of one triangular system. Returns the results and the memory.
+# An empty memory stands for zeros. Unless the sequence `continues`, the returned memory may be empty.
 def delta_rule(
-    self, q: Tensor, k: Tensor, v: Tensor, log_decay: Tensor, strength: Tensor, memory: Tensor
+    self, q: Tensor, k: Tensor, v: Tensor, log_decay: Tensor, strength: Tensor, memory: Tensor, continues: bool
 ) -> Tuple[Tensor, Tensor]:
-    S = q.size(2)
-    if S == 1:
+    R, H, S, E = q.size()
+    needs_memory = continues or memory.numel() != 0 or S > DELTA_CHUNK
+    if needs_memory and memory.numel() == 0:
+        memory = q.new_zeros([R, H, E, v.size(3)])
+    if needs_memory and S == 1:
         decayed = memory * log_decay.exp()
         updated = torch.addcmul(decayed, k.transpose(2, 3), (v - k @ decayed) * strength)
         return q @ updated, updated
@@ -180,15 +185,19 @@ def delta_rule(
     # A product sums the decays, because CUDA's cumsum is not deterministic.
     earlier = torch.ones([C, C], device=q.device).tril()
     total = (log_decay.squeeze(4) @ earlier.t()).unsqueeze(4)
-    decay = self.decay_factor((total - total.transpose(3, 4)).masked_fill(earlier == 0.0, -math.inf))
-    from_start = self.decay_factor(total)
-    overlaps = (k @ k.transpose(3, 4) * decay * strength).tril(-1)
+    decay = self.decay_factor(total - total.transpose(3, 4) + earlier.log())
+    # The solver reads only the elements below the diagonal.
+    overlaps = k @ k.transpose(3, 4) * decay * strength
     identity = torch.eye(C, device=q.device)
     inverse = torch.linalg_solve_triangular(overlaps, identity, upper=False, unitriangular=True)
     writes = inverse * strength.transpose(3, 4)
+    all_values, all_scores = writes @ v, q @ k.transpose(3, 4) * decay
+    if not needs_memory:
+        return (all_scores @ all_values).squeeze(2), memory
+    from_start = self.decay_factor(total)
     # unbind, because the backward pass of an index would fill a whole tensor with zeros for each chunk.
-    values, keys = (writes @ v).unbind(2), ((writes * from_start.transpose(3, 4)) @ k).unbind(2)
-    queries, scores = (q * from_start).unbind(2), (q @ k.transpose(3, 4) * decay).unbind(2)
+    values, keys = all_values.unbind(2), ((writes * from_start.transpose(3, 4)) @ k).unbind(2)
+    queries, scores = (q * from_start).unbind(2), all_scores.unbind(2)
     to_end = (k * decay.narrow(3, C - 1, 1).transpose(3, 4)).transpose(3, 4).unbind(2)
     carries = from_start.narrow(3, C - 1, 1).unbind(2)
     results: List[Tensor] = []
@@ -196,35 +205,40 @@ def delta_rule(
         written = values[n] - keys[n] @ memory
         results.append(queries[n] @ memory + scores[n] @ written)
         memory = torch.addcmul(to_end[n] @ written, memory, carries[n])
-    return torch.cat(results, dim=2).narrow(2, 0, S), memory
+    whole = torch.cat(results, dim=2)
+    return (whole.narrow(2, 0, S) if count * C != S else whole), memory
 
 
 # Scales each head of x [R, S, K * E] to the given length, and repeats it for its value heads: [R, H, S, E].
 def unit_heads(self, x: Tensor, length: float, plan: List[int]) -> Tensor:
     K = plan[DELTA_KEY_HEADS]
-    heads = x.unflatten(2, [K, -1])
-    scaled = heads * (torch.rsqrt((heads * heads).sum(-1, keepdim=True) + 1e-6) * length)
-    return self.repeat_kv(scaled.transpose(1, 2), plan[DELTA_VALUE_HEADS] // K)
+    heads = x.unflatten(2, [K, -1]).transpose(1, 2)
+    norm = torch.linalg.vector_norm(heads, 2, dim=-1, keepdim=True)
+    # A product has the layout of its first factor, so this one needs no further copy.
+    scaled = (torch.rsqrt(norm * norm + 1e-6) * length).contiguous() * heads
+    return self.repeat_kv(scaled, plan[DELTA_VALUE_HEADS] // K)
 
 
 # The state is the convolution's tail and the memory of delta_rule.
-def delta_span(self, z: Tensor, own: Tensor, state: List[Tensor], plan: List[int], factors: Tensor) -> List[Tensor]:
+def delta_span(
+    self, z: Tensor, own: Tensor, state: List[Tensor], plan: List[int], factors: Tensor, continues: bool = True
+) -> List[Tensor]:
     H, E, V = plan[DELTA_VALUE_HEADS], plan[DELTA_KEY_SIZE], plan[DELTA_VALUE_SIZE]
     key_width = plan[DELTA_KEY_HEADS] * E
     channels = 2 * key_width + H * V
-    qkv, gate, strength, step = z.float().split_with_sizes([channels, H * V, H, H], dim=2)
+    qkv, gate, strength, step = [x.float() for x in z.split_with_sizes([channels, H * V, H, H], dim=2)]
     taps, log_rate, step_bias, gain = own.split_with_sizes([channels * plan[CONV_TAPS], H, H, V])
     mixed, tail = self.short_convolution(qkv, taps, state[0])
     q, k, v = F.silu(mixed).split_with_sizes([key_width, key_width, H * V], dim=2)
     log_decay = -log_rate.exp() * F.softplus(step + step_bias)
-    start = state[1] if state[1].numel() != 0 else torch.zeros([z.size(0), H, E, V], device=z.device)
     out, memory = self.delta_rule(
         self.unit_heads(q, float(E) ** -0.5, plan),
         self.unit_heads(k, 1.0, plan),
         v.unflatten(2, [H, V]).transpose(1, 2),
         log_decay.transpose(1, 2).unsqueeze(3),
         strength.sigmoid().transpose(1, 2).unsqueeze(3),
-        start,
+        state[1],
+        continues,
     )
     normed = self.grouped_norm(out.transpose(1, 2), gain, factors).flatten(2)
     return [(normed * F.silu(gate)).to(z.dtype), tail, memory]
@@ -233,45 +247,6 @@ def delta_span(self, z: Tensor, own: Tensor, state: List[Tensor], plan: List[int
 # Concatenates tensors [R, S, ..] along S.
 def joined(self, pieces: List[Tensor]) -> Tensor:
     return pieces[0] if len(pieces) == 1 else torch.cat(pieces, dim=1)
-
-
-# Runs a core over all spans of its inputs, which are [B, S, ..]. Returns the results, whose first two dimensions have
-# B * S elements, and the final states.
-def over_spans(
-    self,
-    inputs: List[Tensor],
-    own: Tensor,
-    spans: List[int],
-    states: List[Tensor],
-    plan: List[int],
-    factors: Tensor,
-) -> Tuple[Tensor, List[Tensor]]:
-    pieces: List[List[Tensor]] = []
-    for x in inputs:
-        pieces.append([x] if len(spans) == 0 else x.flatten(0, 1).unsqueeze(0).split_with_sizes(spans[0::2], dim=1))
-    nothing = torch.empty([0], device=own.device)
-    outs: List[Tensor] = []
-    finals: List[Tensor] = []
-    for i in range(len(pieces[0])):
-        source = NEW_SEQUENCE if len(spans) == 0 else spans[2 * i + 1]
-        state = [nothing, nothing]
-        if source == GIVEN_STATE:
-            state = states[2 * i : 2 * i + 2]
-        elif source >= FIRST_SPAN:
-            state = finals[2 * (source - FIRST_SPAN) : 2 * (source - FIRST_SPAN) + 2]
-        if source == IDLE_SPAN:
-            # The first span is never idle.
-            results = [outs[0].new_zeros([1, spans[2 * i]] + outs[0].size()[2:]), nothing, nothing]
-        elif plan[CORE_KIND] == ATTENTION:
-            qkv = [pieces[0][i], pieces[1][i], pieces[2][i]]
-            results = self.attention_span(qkv, state, plan[WINDOW], float(factors[ATTENTION_SCALE]))
-        elif plan[CORE_KIND] == CONVOLUTION:
-            results = self.convolution_span(pieces[0][i], own, state, plan)
-        else:
-            results = self.delta_span(pieces[0][i], own, state, plan, factors)
-        outs.append(results[0])
-        finals.extend(results[1:])
-    return self.joined(outs), finals
 
 
 # Whether the graph of a core is worth its memory. On a CPU, computing attention again takes a tenth of a layer's time.

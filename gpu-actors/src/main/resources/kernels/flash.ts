@@ -166,3 +166,45 @@ def flash_attention_backward(
                 totals[j].add_(shares[j])
     dq, dk, dv = dqkv
     return [self.heads_first(dq, S), self.heads_first(dk, S), self.heads_first(dv, S)]
+
+
+# Copies a few integers to the device of `like`, without waiting for it.
+def device_ints(self, values: List[int], like: Tensor) -> Tensor:
+    return torch.tensor(values, dtype=torch.int32).to(like.device, torch.int32, non_blocking=True)
+
+
+# Without dropout, every GPU with bf16 also has the backward pass for heads of 256. A head is a multiple of 16 bytes.
+def has_flash_for_spans(self, q: Tensor) -> bool:
+    return q.is_cuda and q.dtype == torch.bfloat16 and q.size(-1) % 8 == 0 and (q.size(-1) <= 192 or q.size(-1) == 256)
+
+
+# Attention of the general block over all spans in one call, which autograd differentiates. cores.ts describes spans.
+# A span that continues another has a copy of that span's keys before its own, and the causal mask ends at the last key.
+# An idle span is a sequence like any other. No other span sees it, and its gradient is zero.
+def flash_spans(self, qkv: List[Tensor], lengths: List[int], sources: List[int], window: int, scale: float) -> Tensor:
+    q, k, v = qkv
+    earlier = [(lengths[source - FIRST_SPAN] if source >= FIRST_SPAN else 0) for source in sources]
+    query_bounds, key_bounds = [0], [0]
+    longest = 2  # see flash
+    for i in range(len(lengths)):
+        query_bounds.append(query_bounds[-1] + lengths[i])
+        key_bounds.append(key_bounds[-1] + earlier[i] + lengths[i])
+        longest = max(longest, earlier[i] + lengths[i])
+    if max(earlier) != 0:
+        tokens = torch.arange(q.size(0), dtype=torch.int32).split_with_sizes(lengths)
+        seen: List[Tensor] = []
+        for i in range(len(lengths)):
+            seen.extend([tokens[sources[i] - FIRST_SPAN], tokens[i]] if earlier[i] != 0 else [tokens[i]])
+        index = torch.cat(seen).to(q.device, torch.int32, non_blocking=True)
+        # The backward pass adds the gradients of the copies in fp32.
+        k, v = torch.cat([k, v], dim=1).float().index_select(0, index).to(q.dtype).chunk(2, dim=1)
+    left: Optional[int] = None
+    right: Optional[int] = None
+    if window != 0 and window < longest:
+        left, right = window - 1, 0
+    queries, keys = self.device_ints(query_bounds, q), self.device_ints(key_bounds, q)
+    out, _, _, _, _ = torch._flash_attention_forward(
+        q, k, v, queries, keys, longest, longest, 0.0, True, False,
+        scale=scale, window_size_left=left, window_size_right=right
+    )
+    return out

@@ -179,6 +179,11 @@ public enum Arithmetic {
         return isAtLeast(V2) ? this : V2;
     }
 
+    /** Returns the version that precomputes DPO's reference scores for a run of this one. Before V7, that was V6. */
+    public Arithmetic forReference() {
+        return isAtLeast(V7) ? this : V6;
+    }
+
     private boolean isAtLeast(Arithmetic version) {
         return compareTo(version) >= 0;
     }

@@ -113,12 +113,12 @@ public record RunSetup(
         return with(train.withKernels(TrainSpec.Kernels.STOCK), arithmetic);
     }
 
-    /** The general block and distillation have only stock kernels. */
+    /** Distillation has only stock kernels, and so has the general block in earlier runs. */
     private boolean choosesKernels() {
         return train.device() == TrainSpec.Device.CUDA
                 && arithmetic.choosesKernels()
                 && train.distill().isEmpty()
-                && !model.needsGeneralBlock(sequenceLength);
+                && (arithmetic.batchesSpans() || !model.needsGeneralBlock(sequenceLength));
     }
 
     public RunSetup withArithmetic(Arithmetic newArithmetic) {

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
@@ -48,8 +49,17 @@ public final class KernelLibrary implements AutoCloseable {
             "muon.ts",
             "nf4.ts",
             "objective.ts",
+            "spans.ts",
             "state_pool.ts",
             "timing.ts");
+
+    /** The file of that folder with the functions that differ in runs without {@link Arithmetic#batchesSpans}. */
+    static final String UNBATCHED_FILE = "unbatched.ts";
+
+    private static final String UNBATCHED_PREFIX = "unbatched_";
+
+    /** The kernels that call these functions. */
+    private static final List<String> UNBATCHED_KERNELS = List.of("block_forward", "block_backward");
 
     /** The TorchScript files of the resource folder {@code fused}. */
     static final List<String> FUSED_FILES =
@@ -188,14 +198,19 @@ public final class KernelLibrary implements AutoCloseable {
 
     /** The kernel resources. */
     public static KernelSource kernelSource() {
-        return KernelSource.of(stockFiles());
+        return withUnbatched(KernelSource.of(stockFiles()));
     }
 
     /** The kernel resources with those of the fused set. */
     public static KernelSource fusedKernelSource() {
         Map<String, String> files = stockFiles();
         FUSED_FILES.forEach(file -> files.put("fused/" + file, read("fused/" + file)));
-        return KernelSource.of(files);
+        return withUnbatched(KernelSource.of(files)).replacing("fused/block.ts", read("fused/block.ts"));
+    }
+
+    private static KernelSource withUnbatched(KernelSource source) {
+        KernelSource unbatched = source.replacing(UNBATCHED_FILE, read("kernels/" + UNBATCHED_FILE));
+        return source.withVariant(UNBATCHED_PREFIX, unbatched, UNBATCHED_KERNELS);
     }
 
     /** The CUDA resources of the fused set. */
@@ -224,6 +239,11 @@ public final class KernelLibrary implements AutoCloseable {
     /** Returns the named kernel, or its fused replacement. An unknown name is detected only when the kernel is called. */
     public Kernel kernel(String name) {
         return kernels.computeIfAbsent(name, n -> new Kernel(resolve(n), memory, module, operators));
+    }
+
+    /** Returns the named kernel as a run of the given arithmetic calls it. */
+    public Kernel kernel(String name, Arithmetic arithmetic) {
+        return kernel(arithmetic.batchesSpans() || !UNBATCHED_KERNELS.contains(name) ? name : UNBATCHED_PREFIX + name);
     }
 
     /** Returns the name of the method that computes a kernel in this library. */
@@ -339,6 +359,11 @@ public final class KernelLibrary implements AutoCloseable {
 
     public KernelSource source() {
         return source;
+    }
+
+    /** The source that a run of the given arithmetic computes with. */
+    public KernelSource source(Arithmetic arithmetic) {
+        return arithmetic.batchesSpans() ? source : source.variant(UNBATCHED_PREFIX);
     }
 
     /** Returns the mode argument for kernels that write a gradient. True accumulates, and false overwrites. */

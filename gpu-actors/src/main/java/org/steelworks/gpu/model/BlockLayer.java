@@ -5,6 +5,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.Block;
 import org.steelworks.core.spec.LayerType;
@@ -58,6 +59,7 @@ final class BlockLayer implements Layer {
 
     private final KernelLibrary library;
     private final WeightCast weightCast;
+    private final Arithmetic arithmetic;
     private final ModelSpec spec;
     private final DeviceTensor dims;
     private final DeviceTensor factors;
@@ -73,13 +75,15 @@ final class BlockLayer implements Layer {
             KernelLibrary library,
             WeightCast weightCast,
             ParameterTable table,
+            Arithmetic arithmetic,
             DeviceTensor dims,
             TensorScope constants) {
         this.library = library;
         this.weightCast = weightCast;
+        this.arithmetic = arithmetic;
         this.spec = table.spec();
         this.dims = dims;
-        this.factors = constants.own(library.memory().doubles(BlockPlan.factors(spec)));
+        this.factors = constants.own(library.memory().doubles(BlockPlan.factors(spec, weightCast.isMixedPrecision())));
         this.nothing = constants.own(library.memory().zeros(0));
         this.joinedAdapters = new JoinedAdapters(library, weightCast);
         for (Gradients gradients : Gradients.values()) {
@@ -242,7 +246,8 @@ final class BlockLayer implements Layer {
             List<DeviceTensor> arguments = arguments(block, h);
             DeviceTensor[] all = Stream.concat(arguments.stream(), Stream.of(gradientCodes.get(needed)))
                     .toArray(DeviceTensor[]::new);
-            return new Call(arguments, library.kernel("block_forward").callAllWithList(scope, states, all));
+            return new Call(
+                    arguments, library.kernel("block_forward", arithmetic).callAllWithList(scope, states, all));
         }
 
         /** Frees what the mixer saved, and runs the MLP. The caller owns the layer's output. */
@@ -260,7 +265,7 @@ final class BlockLayer implements Layer {
                     gradients.isAdapter() ? nothing : gradients.fp32(section),
                     adapter(gradients),
                     library.gradientMode(accumulate)));
-            DeviceTensor gradInput = library.kernel("block_backward")
+            DeviceTensor gradInput = library.kernel("block_backward", arithmetic)
                     .callWithList(call.results.subList(1, FIRST_STATE), arguments.toArray(DeviceTensor[]::new));
             closeSaved(call);
             return gradInput;

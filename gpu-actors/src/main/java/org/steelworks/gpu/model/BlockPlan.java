@@ -49,13 +49,14 @@ final class BlockPlan {
     }
 
     /** Builds the kernels' {@code factors} argument, which all blocks share. */
-    static double[] factors(ModelSpec model) {
+    static double[] factors(ModelSpec model, boolean mixedPrecision) {
         return new double[] {
             model.blocks().multipliers().residual(),
             model.blocks().gainOffset(),
             model.rmsNormEps(),
             model.attentionScale(),
-            model.hasLora() ? model.lora().scale() : 0
+            model.hasLora() ? model.lora().scale() : 0,
+            mixedPrecision ? 1 : 0
         };
     }
 

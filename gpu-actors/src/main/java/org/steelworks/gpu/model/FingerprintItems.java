@@ -15,6 +15,7 @@ import org.steelworks.gpu.kernel.Bfloat16Matmuls;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.kernel.source.KernelEquivalences;
+import org.steelworks.gpu.kernel.source.KernelSource;
 import org.steelworks.gpu.optim.Optimizer;
 import org.steelworks.gpu.reduce.GradientMean;
 import org.steelworks.gpu.tensor.Placement;
@@ -38,43 +39,44 @@ public final class FingerprintItems {
             int length,
             Arithmetic arithmetic) {
         Map<String, String> items = DeviceFingerprint.items(library, arithmetic);
+        KernelSource source = library.source(arithmetic);
         Placement placement = library.memory().placement();
         KernelEquivalences equivalences =
                 placement == Placement.CUDA ? KernelEquivalences.forGpu() : KernelEquivalences.forCpu();
         items.put(
                 "kernels",
                 equivalences.name(
-                        library.source(),
+                        source,
                         TrainingKernels.of(model, objective, arithmetic, length).stream()
                                 .map(library::resolve)
                                 .toList()));
         if (placement == Placement.CUDA && arithmetic.choosesKernels()) {
             items.put(Fingerprint.KERNEL_SET, library.set().key());
         }
-        library.fused().ifPresent(source -> items.put("kernels.source", source.digest()));
+        library.fused().ifPresent(cuda -> items.put("kernels.source", cuda.digest()));
         OptimizerName optimizer = train.optimizer().name();
         List<String> optimizerKernels = Optimizer.ownKernels(optimizer);
         if (!optimizerKernels.isEmpty()) {
-            items.put("kernels." + optimizer.key(), equivalences.name(library.source(), optimizerKernels));
+            items.put("kernels." + optimizer.key(), equivalences.name(source, optimizerKernels));
         }
         train.distill()
                 .ifPresent(distill -> items.put(
                         "kernels.distill",
-                        equivalences.name(library.source(), TrainingKernels.ofDistillation(model, distill, length))));
+                        equivalences.name(source, TrainingKernels.ofDistillation(model, distill, length))));
         if (train.distill()
                 .flatMap(distill -> distill.endTokenMove(model, RunKind.ofObjective(objective)))
                 .isPresent()) {
-            items.put(Fingerprint.MOVED_ENDS, equivalences.name(library.source(), List.of(TrainingKernels.MOVED_ENDS)));
+            items.put(Fingerprint.MOVED_ENDS, equivalences.name(source, List.of(TrainingKernels.MOVED_ENDS)));
         }
         // A fork of a distillation may begin to sample, and must keep its fingerprint.
         boolean samples =
                 RunKind.ofObjective(objective).hasRewards() || train.distill().isPresent();
         if (samples && placement == Placement.CUDA && arithmetic.batchesSpans() && model.needsGeneralBlock(length)) {
-            items.put("kernels.decoding", equivalences.name(library.source(), StatePool.KERNELS));
+            items.put("kernels.decoding", equivalences.name(source, StatePool.KERNELS));
         }
         if (model.hasNf4Base()) {
             items.put("lora.base", model.lora().base().key());
-            items.put("kernels.nf4", equivalences.name(library.source(), List.of("nf4_expand", "nf4_words")));
+            items.put("kernels.nf4", equivalences.name(source, List.of("nf4_expand", "nf4_words")));
         }
         arithmetic.recordIn(items);
         items.put(

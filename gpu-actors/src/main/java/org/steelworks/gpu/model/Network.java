@@ -52,7 +52,7 @@ final class Network implements AutoCloseable {
                 ? new LoraLayer(library, weightCast, table, dims, eps, constants)
                 : null;
         this.blockLayer = spec.needsGeneralBlock(spec.maxPositions())
-                ? new BlockLayer(library, weightCast, table, dims, constants)
+                ? new BlockLayer(library, weightCast, table, arithmetic, dims, constants)
                 : null;
         this.head = new Head(
                 library,

@@ -70,8 +70,9 @@ final class ActivationPlan {
         long savedBytes =
                 Arrays.stream(layerBytes).skip(train.recomputeLayers()).sum();
         long recomputedLayerBytes = Arrays.stream(layerBytes).max().orElseThrow();
-        long backwardBytes =
-                general ? blocks.backwardBytes(shape) + fp32CopyBytes(blocks.maxBlockWeights()) : layerBackwardBytes();
+        long backwardBytes = general
+                ? blocks.backwardBytes(shape, !onCpu()) + fp32CopyBytes(blocks.maxBlockWeights())
+                : layerBackwardBytes();
         long lastLayerPeakBytes =
                 checkpointedInputBytes + (savedBytes > 0 ? savedBytes : recomputedLayerBytes) + backwardBytes;
         long headPeakBytes = checkpointedInputBytes + savedBytes + lmHeadBytes();

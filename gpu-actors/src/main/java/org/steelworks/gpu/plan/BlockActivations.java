@@ -24,6 +24,9 @@ record BlockActivations(ModelSpec model, int matmulBytes) {
     /** Beyond a window, queries go in groups of a quarter of it. Each group copies the keys that it sees. */
     private static final int WINDOW_KEY_COPIES = 5;
 
+    /** On a GPU, each group of {@code kernels/spans.ts} may have 256 more tokens of padding. Four groups are usual. */
+    private static final int GPU_PADDING = 4 * 256;
+
     /**
      * The bytes that a layer keeps for each token. A block keeps its input, its core's input, the input of its
      * post-norm, and the result of each A matrix of LoRA.
@@ -65,16 +68,27 @@ record BlockActivations(ModelSpec model, int matmulBytes) {
     }
 
     /** The largest temporaries of any block's backward pass: one core with its graph, and the frame's gradients. */
-    long backwardBytes(PassShape shape) {
+    long backwardBytes(PassShape shape, boolean onGpu) {
         long frameBytes = shape.tokens() * model.hiddenSize() * (3L * FP32 + 3L * matmulBytes);
         long coreBytes = 0;
         for (int layer = 0; layer < model.layers(); layer++) {
             for (Block block : Block.of(model, layer)) {
                 long keys = block.core() == Block.Core.ATTENTION ? keyBytes(model.windowOf(layer), shape) : 0;
-                coreBytes = Math.max(coreBytes, shape.tokens() * coreBytesPerToken(block) + keys);
+                coreBytes = Math.max(
+                        coreBytes,
+                        shape.tokens() * coreBytesPerToken(block) + keys + paddingBytes(block, shape, onGpu));
             }
         }
         return frameBytes + coreBytes;
+    }
+
+    /** What a mixer needs for the padding of its groups of examples, and for the padded copy of its input. */
+    private long paddingBytes(Block block, PassShape shape, boolean onGpu) {
+        if (!shape.hasExamples() || block.core() == Block.Core.GATED_MLP) {
+            return 0;
+        }
+        long padding = Math.min(shape.tokens(), shape.tokens() / 8 + (onGpu ? GPU_PADDING : 0));
+        return padding * coreBytesPerToken(block) + (shape.tokens() + padding) * matmulBytes * block.inputWidth();
     }
 
     /** The largest temporaries of any block's forward pass for each token, without the keys that attention reads. */

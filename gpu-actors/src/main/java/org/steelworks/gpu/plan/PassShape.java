@@ -18,6 +18,7 @@ import org.steelworks.core.spec.TrainSpec;
  * @param usesEntropy whether the loss uses entropies, which need a second logit-sized chunk
  * @param hasReference whether each worker also holds the initial weights as a reference model
  * @param rolloutBatchSize the number of answers generated in one batch, or 0 without rollouts
+ * @param hasExamples whether the pass may have sequences of different lengths
  */
 public record PassShape(
         int rows,
@@ -26,7 +27,8 @@ public record PassShape(
         long logitRows,
         boolean usesEntropy,
         boolean hasReference,
-        long rolloutBatchSize) {
+        long rolloutBatchSize,
+        boolean hasExamples) {
     private static final int FP32 = 4;
     private static final int BF16 = 2;
 
@@ -47,14 +49,21 @@ public record PassShape(
             long tokens = sharesPrompt ? grpo.promptTokens() + answerTokens : (long) rows * length;
             long rolloutBatchSize = (long) rows * RolloutRule.groupsPerBatch(model, train, grpo, train.microBatch());
             return new PassShape(
-                    rows, length, tokens, answerTokens, grpo.entropy() != 0, hasReference, rolloutBatchSize);
+                    rows, length, tokens, answerTokens, grpo.entropy() != 0, hasReference, rolloutBatchSize, true);
         }
         // With precomputed reference log-probabilities, each pass has one pair. Assume no saving from its shared
         // prompt, which may be short.
         int rows = !traits.kind().hasPairs() ? train.microBatch() : hasReference ? 2 * train.microBatch() : 2;
         long sampledAnswers = traits.hasRollouts() ? rows : 0;
         return new PassShape(
-                rows, length, (long) rows * length, (long) rows * length, false, hasReference, sampledAnswers);
+                rows,
+                length,
+                (long) rows * length,
+                (long) rows * length,
+                false,
+                hasReference,
+                sampledAnswers,
+                objective != null);
     }
 
     /** The bytes of the reference model or LoRA's frozen base, as they are stored. */

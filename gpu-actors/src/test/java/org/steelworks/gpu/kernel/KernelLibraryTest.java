@@ -18,7 +18,9 @@ class KernelLibraryTest {
         Path folder = resource("/kernels/memory.ts").getParent();
         try (Stream<Path> files = Files.list(folder)) {
             assertThat(files.map(file -> file.getFileName().toString()))
-                    .containsExactlyInAnyOrderElementsOf(KernelLibrary.FILES);
+                    .containsExactlyInAnyOrderElementsOf(
+                            Stream.concat(KernelLibrary.FILES.stream(), Stream.of(KernelLibrary.UNBATCHED_FILE))
+                                    .toList());
         }
     }
 

@@ -11,7 +11,7 @@ import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.OnDevice;
 
 class FingerprintItemsTest {
-    private static TrainSpec train(int microBatch) {
+    static TrainSpec train(int microBatch) {
         return TrainSpec.builder()
                 .steps(10)
                 .globalBatch(64)

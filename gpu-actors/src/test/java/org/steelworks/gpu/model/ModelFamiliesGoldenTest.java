@@ -150,6 +150,7 @@ public class ModelFamiliesGoldenTest {
                         SharedPrefixPasses.run(decoder, deviceWeights, ids, length)
                                 .getValue());
                 checkGradient("gradient of a packed row", gradient(decoder, weights, 1, 0));
+                checkGradient("gradient of uneven examples", gradient(decoder, weights, unevenExamples(), 0));
                 assertThat(gradient(decoder, weights, BATCH_SIZE, table.spec().layers())
                                 .buffers())
                         .as("%s: recomputed gradient", name)
@@ -163,9 +164,30 @@ public class ModelFamiliesGoldenTest {
                             ? MarkedToken.withExampleStart(MarkedToken.context(ids[i]))
                             : MarkedToken.target(ids[i]))
                     .toArray();
+            return gradient(decoder, weights, MicroBatch.ofRows(tokens, rows), recomputeLayers);
+        }
+
+        /** Packs each sequence as prefixes of very different lengths, which divide its targets, and then padding. */
+        private MicroBatch unevenExamples() {
+            IntStream.Builder tokens = IntStream.builder();
+            for (int start = 0; start < ids.length; start += length) {
+                int firstTarget = 1;
+                for (int end : new int[] {2, 3, 7, 8, length}) {
+                    tokens.add(MarkedToken.withExampleStart(MarkedToken.context(ids[start])));
+                    for (int i = 1; i < end; i++) {
+                        tokens.add(i < firstTarget ? ids[start + i] : MarkedToken.target(ids[start + i]));
+                    }
+                    firstTarget = end;
+                }
+                tokens.add(MarkedToken.padding(0)).add(MarkedToken.padding(0));
+            }
+            return MicroBatch.ofRows(tokens.build().toArray(), BATCH_SIZE);
+        }
+
+        private FlatVectors gradient(SteelDecoder decoder, FlatVectors weights, MicroBatch batch, int recomputeLayers) {
             FlatVectors gradient = FlatVectors.zeros(table);
             decoder.forwardBackward(
-                    MicroBatch.ofRows(tokens, rows),
+                    batch,
                     weights,
                     CausalLmLoss.plain(MicroBatch.IGNORE_INDEX),
                     gradient,

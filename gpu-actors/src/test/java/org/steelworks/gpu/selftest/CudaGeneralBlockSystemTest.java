@@ -73,12 +73,12 @@ class CudaGeneralBlockSystemTest {
     }
 
     @Test
-    void aRunTakesTheStockKernelsWithoutAWarning() {
+    void aRunTakesTheFusedKernelsWithoutAWarning() {
         TrainSpec train = MuonSetups.train(null, FP32, TrainSpec.Device.CUDA);
         RunSetup setup = new RunSetup(new RunId("cores"), TinyModels.withAllCores(), train, 64, "", "", 1, 0);
         OnDevice.run(cpu -> {
             try (RunKernels kernels = RunKernels.open(cpu, setup)) {
-                assertThat(kernels.fingerprint().items()).containsEntry(Fingerprint.KERNEL_SET, "stock");
+                assertThat(kernels.fingerprint().items()).containsEntry(Fingerprint.KERNEL_SET, "fused");
                 assertThat(kernels.fallback().isEmpty()).isTrue();
             }
         });

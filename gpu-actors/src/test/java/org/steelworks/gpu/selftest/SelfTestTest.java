@@ -135,13 +135,16 @@ class SelfTestTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"32, AUTO", "33, STOCK"})
-    void aRunOnTheGeneralBlockDoesNotTryTheFusedKernels(int length, TrainSpec.Kernels expected) {
+    @CsvSource({"V5, 32, AUTO", "V5, 33, STOCK", "V7, 33, AUTO"})
+    void anEarlierRunOnTheGeneralBlockDoesNotTryTheFusedKernels(
+            Arithmetic arithmetic, int length, TrainSpec.Kernels expected) {
         ModelSpec model =
                 TinyModels.smallDenseTable().spec().toBuilder().window(32).build();
         TrainSpec train = MuonSetups.train(null, FP32, TrainSpec.Device.CUDA);
 
-        assertThat(new RunSetup(new RunId("window"), model, train, length, "", "", 1, 0).kernels())
+        assertThat(new RunSetup(new RunId("window"), model, train, length, "", "", 1, 0)
+                        .withArithmetic(arithmetic)
+                        .kernels())
                 .isEqualTo(expected);
     }
 }

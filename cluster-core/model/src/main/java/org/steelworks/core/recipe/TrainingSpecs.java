@@ -84,7 +84,6 @@ final class TrainingSpecs {
             DistillSpec distill = distill(kind, values, initialModel.spec(), earlierStages);
             TrainingLimits.check(kind, values, initialModel.spec());
             FineTuningKeys.checkModel(kind, values, initialModel.spec());
-            checkKernels(values, initialModel.spec(), FineTuningKeys.sequenceLength(kind, values));
             values.throwIfInvalid();
             return new RunSpec.Training(
                     initialModel,
@@ -101,7 +100,6 @@ final class TrainingSpecs {
         values.throwIfInvalid();
         DistillSpec distill = distill(kind, values, model.spec(), earlierStages);
         TrainingLimits.check(kind, values, model.spec());
-        checkKernels(values, model.spec(), values.getInt("data.sequence_length"));
         values.throwIfInvalid();
         return new RunSpec.Training(
                 model, data(values), train(values, distill), null, null, checkpoint(values), cluster, fork(values));
@@ -120,19 +118,6 @@ final class TrainingSpecs {
                 : readModel(values, FixedRecipeKeys.TEACHER, null, ModelSpec::base);
         values.throwIfInvalid();
         return DistillKeys.build(kind, values, student, teacher);
-    }
-
-    private static void checkKernels(RecipeValues values, ModelSpec model, int length) {
-        if (values.choice("train.kernels", TrainSpec.Kernels.class) == TrainSpec.Kernels.FUSED
-                && model.needsGeneralBlock(length)) {
-            values.addContradiction(
-                    "train.kernels",
-                    model.needsGeneralBlock(1)
-                            ? "there are no fused kernels for the layers of this " + model.family() + " model"
-                            : "there are no fused kernels for sequences beyond the model's sliding_window "
-                                    + model.attention().window(),
-                    "Remove the key, and the run takes the stock kernels");
-        }
     }
 
     private static void checkRetentionAndFork(RecipeValues values) {

@@ -481,17 +481,13 @@ class RecipeReaderTest {
     }
 
     @Test
-    void fusedKernelsAreRefusedWhereTheGeneralBlockComputes() {
+    void shouldAcceptFusedKernelsForTheGeneralBlock() {
         String fused = MINIMAL + "  device: cuda\n  kernels: fused\n";
         Function<ModelSpec, Recipe> read =
                 model -> new RecipeReader(path -> model).read(fused, "recipe.yaml", folder, Overrides.none());
         BlockSpec gelu = BlockSpec.builder().with(BlockSpec.Option.GELU).build();
 
-        assertThatThrownBy(() -> read.apply(MODEL.toBuilder().blocks(gelu).build()))
-                .hasMessageContainingAll("train.kernels", "no fused kernels for the layers", "Remove the key");
-        assertThatThrownBy(() -> read.apply(MODEL.toBuilder().window(63).build()))
-                .hasMessageContaining("beyond the model's sliding_window 63");
-        assertThat(read.apply(MODEL.toBuilder().window(64).build())
+        assertThat(read.apply(MODEL.toBuilder().blocks(gelu).build())
                         .training()
                         .train()
                         .kernels())

@@ -6,13 +6,16 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The text of all kernel files: method definitions in TorchScript, without indentation, which together are the methods
@@ -27,8 +30,13 @@ public final class KernelSource {
     private static final Pattern CALL = Pattern.compile("\\bself\\)?\\.(\\w+)\\(");
 
     private final SortedMap<String, String> files;
-    /** The translated lines of all files, in order of the files' names. */
+    /** The translated lines of all definitions. */
     private final List<String> lines;
+
+    private KernelSource(SortedMap<String, String> files, List<String> lines) {
+        this.files = files;
+        this.lines = lines;
+    }
 
     private KernelSource(SortedMap<String, String> files) {
         this.files = files;
@@ -62,6 +70,63 @@ public final class KernelSource {
                         + ": must be empty, a comment, a constant, a definition or indented by spaces: " + line);
             }
         }
+    }
+
+    /** Returns this source with a further file, whose definitions replace those of the same name. */
+    public KernelSource replacing(String file, String text) {
+        check(file, text);
+        SortedMap<String, String> allFiles = new TreeMap<>(files);
+        allFiles.put(file, text);
+        SortedMap<String, String> kernels = kernels();
+        kernels.putAll(new KernelSource(allFiles, new KernelSyntax(allFiles).translate(text)).kernels());
+        return ofKernels(allFiles, kernels);
+    }
+
+    /**
+     * Adds the kernels of a variant of this source. A kernel gets a copy with the prefix if its text or that of a
+     * callee differs in the variant.
+     *
+     * @param roots the kernels of the variant that Java calls
+     */
+    public KernelSource withVariant(String prefix, KernelSource variant, Collection<String> roots) {
+        SortedMap<String, String> kernels = kernels();
+        SortedMap<String, String> used = variant.kernels(roots);
+        Set<String> copied = new HashSet<>();
+        boolean grew = true;
+        while (grew) {
+            grew = copied.addAll(used.keySet().stream()
+                    .filter(name -> !used.get(name).equals(kernels.get(name))
+                            || callees(used.get(name)).anyMatch(copied::contains))
+                    .toList());
+        }
+        for (String name : copied) {
+            String text = CALL.matcher(used.get(name))
+                    .replaceAll(call ->
+                            copied.contains(call.group(1)) ? "self." + prefix + call.group(1) + "(" : call.group());
+            kernels.put(prefix + name, text.replaceFirst("def ", "def " + prefix));
+        }
+        return ofKernels(variant.files, kernels);
+    }
+
+    /** Returns the variant that {@link #withVariant} has added, under the names without its prefix. */
+    public KernelSource variant(String prefix) {
+        SortedMap<String, String> kernels = kernels();
+        kernels().forEach((name, text) -> {
+            if (name.startsWith(prefix)) {
+                kernels.remove(name);
+                kernels.put(name.substring(prefix.length()), text.replace(prefix, ""));
+            }
+        });
+        return ofKernels(files, kernels);
+    }
+
+    private static KernelSource ofKernels(SortedMap<String, String> files, SortedMap<String, String> kernels) {
+        return new KernelSource(
+                files, kernels.values().stream().flatMap(String::lines).toList());
+    }
+
+    private static Stream<String> callees(String text) {
+        return CALL.matcher(text).results().map(call -> call.group(1));
     }
 
     /** The module as one source file. */
@@ -119,7 +184,7 @@ public final class KernelSource {
                 throw new IllegalArgumentException("there is no kernel " + name);
             }
             if (reached.put(name, text) == null) {
-                CALL.matcher(text).results().map(call -> call.group(1)).forEach(pending::add);
+                callees(text).forEach(pending::add);
             }
         }
         return reached;

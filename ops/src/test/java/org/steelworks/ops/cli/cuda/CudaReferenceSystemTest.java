@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.spec.RunSpec;
@@ -71,7 +72,8 @@ class CudaReferenceSystemTest {
         RunSpec.Training spec =
                 RunRecipes.reader().read(recipe, Overrides.none()).training();
         Path singleProcessDir = Files.createDirectory(folder.resolve("alone"));
-        try (ReferenceScorer scorer = new ReferenceScorer(ReferenceScorer.Settings.of(spec), folder.resolve("other"))) {
+        try (ReferenceScorer scorer = new ReferenceScorer(
+                ReferenceScorer.Settings.of(spec, folder, Arithmetic.NEWEST), folder.resolve("other"))) {
             ExampleRows.write(
                     TuningExamples.request(spec), spec.data().order(), singleProcessDir, scorer, RowsProgress.NONE);
         }

@@ -120,7 +120,7 @@ public final class DpoReferenceJob extends ProcessPoolJob {
         startPool(new ReferenceWork(
                 source.value(),
                 model,
-                ReferenceScorer.Settings.of(request.recipe().training(), request.dir()),
+                ReferenceScorer.Settings.of(request.recipe().training(), request.dir(), request.arithmetic()),
                 pairBytes)::serialize);
         subscribeToHosts();
     }

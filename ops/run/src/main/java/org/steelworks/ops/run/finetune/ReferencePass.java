@@ -14,7 +14,6 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.example.RowScorer;
 import org.steelworks.core.io.Disk;
-import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.data.finetune.example.RowsReport;
@@ -78,14 +77,14 @@ public final class ReferencePass {
     }
 
     /** @param scored null before the GPU nodes have scored the pairs */
-    RowsReport write(RunSpec.Training spec, Path model, Scored scored, Path out) throws IOException {
+    RowsReport write(ReferenceScorer.Settings settings, Path model, Scored scored, Path out) throws IOException {
         if (scored != null) {
             return writeScored(scored, out);
         }
-        if (spec.train().device() == TrainSpec.Device.CUDA) {
+        if (settings.device() == TrainSpec.Device.CUDA) {
             throw new ScoresMissing(writePairsFile(model));
         }
-        try (ReferenceScorer reference = new ReferenceScorer(ReferenceScorer.Settings.of(spec), model);
+        try (ReferenceScorer reference = new ReferenceScorer(settings, model);
                 CachingPairScorer scores =
                         new CachingPairScorer(folder.resolve(SCORES), reference, reference.identity())) {
             return encoding.encodeTo(out, scores);

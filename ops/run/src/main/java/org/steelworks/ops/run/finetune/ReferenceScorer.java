@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.store.DirectoryStore;
@@ -44,44 +45,48 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
      * The compute settings of the run's workers, so that the reference model rounds exactly like the policy.
      *
      * @param nf4 whether the reference is the run's quantized base
+     * @param arithmetic see {@link Arithmetic#forReference}
      */
     public record Settings(
             TrainSpec.Device device,
             TrainSpec.Precision precision,
             int threads,
             TrainSpec.Kernels kernels,
-            boolean nf4) {
-        public static Settings of(RunSpec.Training run) {
-            ModelSpec model = run.model().spec();
-            boolean nf4 =
-                    model.hasNf4Base() && run.objective().dpo().reference().isEmpty();
-            // The scorer takes the stock kernels by itself if the reference always needs the general block. The
-            // recipe's
-            // value then decides only how NF4 is expanded.
-            boolean forcesStock =
-                    model.needsGeneralBlock(run.data().sequenceLength()) && !(nf4 && model.needsGeneralBlock(1));
-            return new Settings(
-                    run.train().device(),
-                    run.train().precision(),
-                    run.cluster().threadsPerWorker(),
-                    forcesStock ? TrainSpec.Kernels.STOCK : run.train().kernels(),
-                    nf4);
-        }
-
-        /** A run that has lost its encoded examples scores them again with the kernels of its oldest checkpoint. Blocks on disk I/O. */
-        public static Settings of(RunSpec.Training run, Path dir) throws IOException {
+            boolean nf4,
+            Arithmetic arithmetic) {
+        /**
+         * A run that has lost its encoded examples scores them again with the kernels and the arithmetic of its oldest
+         * checkpoint. Blocks on disk I/O.
+         *
+         * @param newest the newest arithmetic of the release that accepted the job
+         */
+        public static Settings of(RunSpec.Training run, Path dir, Arithmetic newest) throws IOException {
             Path checkpoints = RunFolder.checkpoints(dir, run.checkpoint());
             List<CheckpointCatalog.Listing> saved = Files.isDirectory(checkpoints)
                     ? new CheckpointCatalog(new DirectoryStore(checkpoints)).list()
                     : List.of();
-            TrainSpec.Kernels kernels = saved.stream()
+            Optional<Fingerprint> stored = saved.stream()
                     .filter(CheckpointCatalog.Listing::complete)
                     .map(listing -> listing.checkpoint().manifest().facts().fingerprint())
                     .filter(Objects::nonNull)
-                    .findFirst()
-                    .map(Fingerprint::kernelSet)
-                    .orElse(run.train().kernels());
-            return of(run.withTraining(run.train().withKernels(kernels), run.objective()));
+                    .findFirst();
+            Arithmetic ofRun = stored.map(Arithmetic::of).orElse(newest.forNewRun(run));
+            ModelSpec model = run.model().spec();
+            boolean nf4 = model.hasNf4Base() && run.objective().dpo().reference().isEmpty();
+            // The scorer of an earlier run takes the stock kernels by itself if the reference always needs the general
+            // block. The recipe's value then decides only how NF4 is expanded.
+            boolean forcesStock = !ofRun.batchesSpans()
+                    && model.needsGeneralBlock(run.data().sequenceLength())
+                    && !(nf4 && model.needsGeneralBlock(1));
+            return new Settings(
+                    run.train().device(),
+                    run.train().precision(),
+                    run.cluster().threadsPerWorker(),
+                    forcesStock
+                            ? TrainSpec.Kernels.STOCK
+                            : stored.map(Fingerprint::kernelSet).orElse(run.train().kernels()),
+                    nf4,
+                    ofRun.forReference());
         }
     }
 
@@ -98,13 +103,14 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
             this.library = device.call("open kernels", () -> kernels(settings, model.spec()));
             this.decoder = device.call(
                     "open the reference",
-                    () -> new SteelDecoder(library, ParameterTable.of(model.spec()), settings.precision()));
+                    () -> new SteelDecoder(
+                            library, ParameterTable.of(model.spec()), settings.precision(), settings.arithmetic()));
             this.weights = device.call("load the reference", () -> {
                 try {
                     DeviceVectors loaded = settings.nf4() ? loadQuantized(model, settings.precision()) : load(model);
-                    identity.put(StandardCharsets.UTF_8.encode(
-                            model.spec() + " " + settings.precision() + " " + library.set() + " " + Arithmetic.NEWEST
-                                    + " " + DeviceFingerprint.items(library, Arithmetic.NEWEST)));
+                    identity.put(StandardCharsets.UTF_8.encode(model.spec() + " " + settings.precision() + " "
+                            + library.set() + " " + settings.arithmetic() + " "
+                            + DeviceFingerprint.items(library, settings.arithmetic())));
                     return loaded;
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
@@ -142,11 +148,11 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
         }
         try (KernelLibrary cpu = KernelLibrary.open()) {
             // The reference may be of another family than the run's model.
-            TrainSpec.Kernels requested = model.needsGeneralBlock(1) ? TrainSpec.Kernels.STOCK : settings.kernels();
-            KernelLibrary gpu = TestedKernels.open(
-                            cpu, requested, SelfTestCase.ofScorer(model, settings.precision()), null)
+            boolean onlyStock = model.needsGeneralBlock(1) && !settings.arithmetic().batchesSpans();
+            SelfTestCase test = SelfTestCase.ofScorer(model, settings.precision()).withArithmetic(settings.arithmetic());
+            KernelLibrary gpu = TestedKernels.open(cpu, onlyStock ? TrainSpec.Kernels.STOCK : settings.kernels(), test, null)
                     .library();
-            if (model.needsGeneralBlock(1) && settings.kernels() == TrainSpec.Kernels.AUTO) {
+            if (onlyStock && settings.kernels() == TrainSpec.Kernels.AUTO) {
                 gpu.allowNf4Kernel();
             }
             return gpu;

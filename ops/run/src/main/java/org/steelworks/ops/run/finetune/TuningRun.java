@@ -261,7 +261,11 @@ public final class TuningRun {
                             dir,
                             (out, scorer) ->
                                     ExampleRows.write(request, spec.data().order(), out, scorer, progress))
-                    .write(spec, referenceModel(spec, dir).orElse(initialWeights), referenceScores, folder);
+                    .write(
+                            ReferenceScorer.Settings.of(spec, dir, newest),
+                            referenceModel(spec, dir).orElse(initialWeights),
+                            referenceScores,
+                            folder);
         } else {
             // Store zeros as reference scores. A run that needs a reference model evaluates it in each step.
             rows = ExampleRows.write(
