@@ -6,11 +6,13 @@ import static org.steelworks.core.spec.TrainSpec.Precision.FP32;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.id.RunId;
@@ -22,6 +24,7 @@ import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.MuonSetups;
 import org.steelworks.gpu.fixture.OnDevice;
@@ -88,32 +91,45 @@ class CudaGeneralBlockSystemTest {
     @ParameterizedTest
     @ExtendWith(StandIn.OnlyCounting.class)
     @CsvSource({
-        "LINEAR_ATTENTION, FP32",
-        "LINEAR_ATTENTION, BF16_MIXED",
-        "FULL_ATTENTION, FP32",
-        "FULL_ATTENTION, BF16_MIXED",
-        "SLIDING_ATTENTION, FP32",
-        "SLIDING_ATTENTION, BF16_MIXED",
-        "CONV, FP32",
-        "CONV, BF16_MIXED"
+        "LINEAR_ATTENTION, FP32, false",
+        "LINEAR_ATTENTION, BF16_MIXED, false",
+        "FULL_ATTENTION, FP32, false",
+        "FULL_ATTENTION, BF16_MIXED, false",
+        "SLIDING_ATTENTION, FP32, false",
+        "SLIDING_ATTENTION, BF16_MIXED, false",
+        "CONV, FP32, false",
+        "CONV, BF16_MIXED, false",
+        "LINEAR_ATTENTION, BF16_MIXED, true",
+        "FULL_ATTENTION, FP32, true",
+        "SLIDING_ATTENTION, BF16_MIXED, true",
+        "CONV, BF16_MIXED, true"
     })
-    void thePlanHasThePeakMemoryOfEachCore(LayerType type, TrainSpec.Precision precision) {
+    void thePlanHasThePeakMemoryOfEachCore(LayerType type, TrainSpec.Precision precision, boolean packed) {
         // With few rows, flash attention has many accumulators, which no plan counts.
         int rows = 16;
         int length = 1024;
         ParameterTable table = ParameterTable.of(wideModel(type, length));
         TrainSpec train =
                 MuonSetups.train(null, precision, TrainSpec.Device.CUDA).withBatch(rows, rows);
-        long planned = DevicePlan.of(table, train, 1, length, null, length, 0).activations();
+        ObjectiveSpec sft = packed ? new ObjectiveSpec(length, new ObjectiveSpec.Sft()) : null;
+        long planned = DevicePlan.of(table, train, 1, length, sft, length, 0).activations();
+        // One token in a hundred starts an example.
+        int[] examples = new Random(1)
+                .ints(rows * length, 0, 100)
+                .map(id -> id == 0 ? MarkedToken.withExampleStart(id) : MarkedToken.target(id))
+                .toArray();
+        MicroBatch batch = packed
+                ? MicroBatch.ofRows(examples, rows)
+                : MicroBatch.ofBlocks(new int[rows * (length + 1)], rows, length);
 
         OnDevice.run(Placement.CUDA, gpu -> {
             try (SteelDecoder decoder = new SteelDecoder(gpu, table, precision, Arithmetic.NEWEST);
                     DeviceVectors weights = decoder.bind(TrainingRate.weights(table, precision));
                     DeviceVectors gradients = decoder.deviceOnlyGradient()) {
                 Runnable pass = () -> decoder.forwardBackward(
-                        MicroBatch.ofBlocks(new int[rows * (length + 1)], rows, length),
+                        batch,
                         weights,
-                        CausalLmLoss.plain(MicroBatch.NO_IGNORE_INDEX),
+                        CausalLmLoss.plain(MicroBatch.IGNORE_INDEX),
                         new GradientTarget(gradients, true, 1),
                         0,
                         SectionListener.NONE,

@@ -72,7 +72,8 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
                     .findFirst();
             Arithmetic ofRun = stored.map(Arithmetic::of).orElse(newest.forNewRun(run));
             ModelSpec model = run.model().spec();
-            boolean nf4 = model.hasNf4Base() && run.objective().dpo().reference().isEmpty();
+            boolean nf4 =
+                    model.hasNf4Base() && run.objective().dpo().reference().isEmpty();
             // The scorer of an earlier run takes the stock kernels by itself if the reference always needs the general
             // block. The recipe's value then decides only how NF4 is expanded.
             boolean forcesStock = !ofRun.batchesSpans()
@@ -84,7 +85,8 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
                     run.cluster().threadsPerWorker(),
                     forcesStock
                             ? TrainSpec.Kernels.STOCK
-                            : stored.map(Fingerprint::kernelSet).orElse(run.train().kernels()),
+                            : stored.map(Fingerprint::kernelSet)
+                                    .orElse(run.train().kernels()),
                     nf4,
                     ofRun.forReference());
         }
@@ -148,9 +150,12 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
         }
         try (KernelLibrary cpu = KernelLibrary.open()) {
             // The reference may be of another family than the run's model.
-            boolean onlyStock = model.needsGeneralBlock(1) && !settings.arithmetic().batchesSpans();
-            SelfTestCase test = SelfTestCase.ofScorer(model, settings.precision()).withArithmetic(settings.arithmetic());
-            KernelLibrary gpu = TestedKernels.open(cpu, onlyStock ? TrainSpec.Kernels.STOCK : settings.kernels(), test, null)
+            boolean onlyStock =
+                    model.needsGeneralBlock(1) && !settings.arithmetic().batchesSpans();
+            SelfTestCase test =
+                    SelfTestCase.ofScorer(model, settings.precision()).withArithmetic(settings.arithmetic());
+            KernelLibrary gpu = TestedKernels.open(
+                            cpu, onlyStock ? TrainSpec.Kernels.STOCK : settings.kernels(), test, null)
                     .library();
             if (onlyStock && settings.kernels() == TrainSpec.Kernels.AUTO) {
                 gpu.allowNf4Kernel();
