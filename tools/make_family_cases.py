@@ -19,7 +19,7 @@ from typing import Any
 
 import torch
 import transformers
-from safetensors.torch import save_file
+from safetensors.torch import load_file, save_file
 
 Config = dict[str, Any]
 
@@ -54,6 +54,18 @@ DELTA: Config = {
     "rms_norm_eps": 1e-3,
 }
 GEMMA: Config = PAD | {"head_dim": 8, "sliding_window": 5, "query_pre_attn_scalar": 12}
+# Two layers of each type read the keys and values of earlier ones.
+GEMMA4: Config = PAD | {
+    "num_hidden_layers": 7,
+    "layer_types": [SLIDING, FULL, SLIDING, SLIDING, FULL, SLIDING, FULL],
+    "num_kv_shared_layers": 4,
+    "head_dim": 8,
+    "global_head_dim": 16,
+    "sliding_window": 5,
+    "hidden_size_per_layer_input": 6,
+    "vocab_size_per_layer_input": SMALL["vocab_size"],
+}
+LAYER_EMBEDDING = "embed_tokens_per_layer.weight"
 GRANITE: Config = PAD | {
     "embedding_multiplier": 3,
     "residual_multiplier": 0.4,
@@ -125,6 +137,30 @@ CASES: dict[str, tuple[str, Config]] = {
         },
     ),
     "gemma3_long": ("gemma3_text", GEMMA | LONG | {"sliding_window": 9, "sliding_window_pattern": 2}),
+    # The logits before the cap reach several times its value.
+    "gemma4_tied": (
+        "gemma4_text",
+        GEMMA4 | {"use_double_wide_mlp": True, "final_logit_softcapping": 0.7, "rms_norm_eps": 1e-2},
+    ),
+    "gemma4_bias": (
+        "gemma4_text",
+        GEMMA4
+        | UNTIED
+        | {
+            "num_hidden_layers": 4,
+            "layer_types": [FULL, SLIDING, SLIDING, SLIDING],
+            "num_kv_shared_layers": 2,
+            "attention_bias": True,
+            "vocab_size_per_layer_input": 21,
+            "per_layer_config": {"0": {"head_dim": 24}, "3": {"head_dim": 24}},
+        },
+    ),
+    "gemma4_plain": (
+        "gemma4_text",
+        PAD
+        | UNTIED
+        | {"head_dim": 8, "global_head_dim": 8, "hidden_size_per_layer_input": 0, "final_logit_softcapping": 2.0},
+    ),
     "olmo2": ("olmo2", {"attention_bias": True}),
     "olmo2_tied": ("olmo2", TIED | WIDE | {"pad_token_id": -1, "rope_scaling": LLAMA3}),
     "olmo3": ("olmo3", WIDE | {"num_hidden_layers": 4, "sliding_window": 3, "rope_scaling": YARN}),
@@ -206,7 +242,7 @@ def random_layers(rng: random.Random, family: str, config: Config) -> Config:
     def rope() -> Config:
         return {"rope_theta": rng.choice([30.0, 1e4])} | (rng.choice([{}, LLAMA3, YARN]) or {"rope_type": "default"})
 
-    head_size = 4 * rng.randint(1, 5)
+    head_size, readers = 4 * rng.randint(1, 5), rng.randint(0, 4)
     window: Config = {"sliding_window": rng.randint(2, 14)}
     conv: Config = {"conv_L_cache": rng.randint(1, 7), "conv_bias": rng.random() < 0.5}
     by_type: Config = {"rope_scaling": None, "rope_parameters": {FULL: rope(), SLIDING: rope()}}
@@ -224,6 +260,18 @@ def random_layers(rng: random.Random, family: str, config: Config) -> Config:
             "linear_conv_kernel_dim": rng.randint(1, 5),
         },
         "gemma3_text": types(FULL, SLIDING) | window | by_type | {"query_pre_attn_scalar": rng.randint(1, 40)},
+        "gemma4_text": window
+        | by_type
+        | {
+            "num_hidden_layers": 3 + readers,
+            "layer_types": [*rng.sample([FULL, SLIDING], 2), *rng.choices([FULL, SLIDING], k=readers), FULL],
+            "num_kv_shared_layers": readers,
+            "use_double_wide_mlp": rng.random() < 0.5,
+            "global_head_dim": 4 * rng.randint(1, 5),
+            "hidden_size_per_layer_input": rng.choice([0, 3, 8]),
+            "vocab_size_per_layer_input": config["vocab_size"],
+            "final_logit_softcapping": rng.choice([None, 0.5, 30.0]),
+        },
         "olmo2": {},
         "olmo3": types(FULL, SLIDING) | window,
         "phi3": window
@@ -277,9 +325,9 @@ def random_case(family: str, rng: random.Random) -> tuple[str, Config]:
 def weights(name: str, count: int, gain: float = 1) -> torch.Tensor:
     """Uniform within 0.25 of a mean, from a linear congruential generator that is seeded by the name.
 
-    The mean is `gain` for norms. It is -4 for the first layer's A_log, so that its memory decays slowly.
+    The mean is `gain` for norms and layer scalars. It is -4 for the first layer's A_log, so that its memory decays slowly.
     """
-    mean = gain if name.endswith("norm.weight") else -4 if name.endswith("0.linear_attn.A_log") else 0
+    mean = gain if name.endswith(("norm.weight", "layer_scalar")) else -4 if name.endswith("0.linear_attn.A_log") else 0
     state = zlib.crc32(name.encode())
     values = []
     for _ in range(count):
@@ -288,10 +336,25 @@ def weights(name: str, count: int, gain: float = 1) -> torch.Tensor:
     return torch.tensor(values)
 
 
+def by_layer(model: Any, tensors: dict[str, torch.Tensor]) -> dict[str, torch.Tensor]:
+    """Replaces the matrix with the embeddings of all layers by a view of each layer's columns."""
+    if (joined := tensors.pop("model." + LAYER_EMBEDDING, None)) is not None:
+        for layer, columns in enumerate(joined.chunk(model.config.num_hidden_layers, dim=1)):
+            tensors[f"model.layers.{layer}.{LAYER_EMBEDDING}"] = columns
+    return tensors
+
+
 def set_weights(model: Any) -> None:
-    """Fills a new model. A norm stays around its initial value, which is 0 if it multiplies by 1 + w."""
-    for name, parameter in model.named_parameters():
-        parameter.data.copy_(weights(name, parameter.numel(), float(parameter.data.mean())).view_as(parameter))
+    """Fills a new model. A norm stays around its initial value, which is 0 if it multiplies by 1 + w.
+
+    Gemma 4 does not scale its attention scores. With gains of 1, its layers would amplify the rounding errors of bf16.
+    """
+    for name, values in by_layer(model, {name: each.data for name, each in model.named_parameters()}).items():
+        is_small = model.config.model_type == "gemma4_text" and ("q_norm" in name or "post_" in name)
+        values.copy_(weights(name, values.numel(), 0.375 if is_small else float(values.mean())).view_as(values))
+    for name, buffer in model.named_buffers():
+        if name.endswith("layer_scalar"):
+            buffer.copy_(weights(name, 1))
 
 
 def compute(model: Any, ids: torch.Tensor, bf16: bool) -> dict[str, torch.Tensor]:
@@ -300,7 +363,8 @@ def compute(model: Any, ids: torch.Tensor, bf16: bool) -> dict[str, torch.Tensor
     with torch.autocast("cpu", torch.bfloat16, enabled=bf16):
         out = model(input_ids=ids, labels=ids, use_cache=False)
     out.loss.backward()
-    results = {name: parameter.grad.flatten().double() for name, parameter in model.named_parameters()}
+    gradients = by_layer(model, {name: parameter.grad for name, parameter in model.named_parameters()})
+    results = {name: gradient.flatten().double() for name, gradient in gradients.items()}
     return results | {"logits": out.logits.detach().flatten().double()}
 
 
@@ -344,6 +408,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("out", type=Path)
     parser.add_argument("--random", type=int, default=0, help="this many random shapes instead of the fixed cases")
+    parser.add_argument("--only", default="", help="computes the cases with this prefix, and keeps the others")
     arguments = parser.parse_args()
     torch.set_num_threads(1)
     families = sorted({family for family, _ in CASES.values()})
@@ -351,9 +416,12 @@ def main() -> None:
         f"random_{seed}": random_case(families[seed % len(families)], random.Random(seed))
         for seed in range(arguments.random)
     } or CASES
-    lines, tensors = [], {}
+    stored = json.loads((arguments.out / "cases.json").read_text()) if arguments.only else {}
+    lines, tensors = [], load_file(arguments.out / "expected.safetensors") if arguments.only else {}
     for name, (family, keys) in chosen.items():
-        case, tensors[name] = make(name, {"model_type": family} | SMALL | keys)
+        case = stored.get(name)
+        if name.startswith(arguments.only):
+            case, tensors[name] = make(name, {"model_type": family} | SMALL | keys)
         lines.append(f"{json.dumps(name)}: {json.dumps(case)}")
     arguments.out.mkdir(parents=True, exist_ok=True)
     (arguments.out / "cases.json").write_text("{\n" + ",\n".join(lines) + "\n}\n")

@@ -195,6 +195,8 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 WorkerProtocol.ReplyRead.class,
                 WorkerProtocol.ReplyChunkWanted.class,
                 WorkerProtocol.RepliesUnusable.class,
-                WorkerProtocol.Awaiting.class);
+                WorkerProtocol.Awaiting.class,
+                BlockSpec.SharedKeys.class,
+                BlockSpec.LayerInputs.class);
     }
 }

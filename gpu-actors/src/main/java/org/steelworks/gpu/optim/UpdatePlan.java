@@ -72,7 +72,7 @@ public final class UpdatePlan {
                             new Range(
                                     (int) from,
                                     (int) (to - from),
-                                    optimizer.weightDecayOf(parameter.name()),
+                                    table.isBuffer(parameter) ? 0 : optimizer.weightDecayOf(parameter.name()),
                                     optimizer.lrScaleOf(parameter.name()),
                                     isWholeMatrix ? parameter.shape() : null));
                 }

@@ -86,7 +86,7 @@ public record PassShape(
         int matmulElementBytes = precision == TrainSpec.Precision.BF16_MIXED ? BF16 : FP32;
         long bytes = 0;
         for (FlatVector vector : table.vectors()) {
-            bytes += vector.length() * (vector.kind() == VectorKind.MATMUL ? matmulElementBytes : FP32);
+            bytes += vector.length() * (vector.kind().hasMatrixType() ? matmulElementBytes : FP32);
         }
         return bytes;
     }

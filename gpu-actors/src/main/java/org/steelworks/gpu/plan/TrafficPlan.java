@@ -55,7 +55,7 @@ public record TrafficPlan(long reduceBytes, long broadcastBytes, long totalBytes
             long fp32Bytes = (long) bucket.length() * FP32;
             long gradientBytes =
                     (long) bucket.length() * train.reduceDtype().dtype().bytes();
-            boolean isBf16 = mixed && table.vectors().get(bucket.vector()).kind() == VectorKind.MATMUL;
+            boolean isBf16 = mixed && table.vectors().get(bucket.vector()).kind().hasMatrixType();
             exchange.primaryInputs(b)
                     .forEach(root -> addTransfer(reduceBytes, machines, root.from(), primary, gradientBytes));
             exchange.reducedGradientReceivers(primary, b)

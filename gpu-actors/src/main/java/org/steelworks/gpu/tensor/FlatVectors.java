@@ -49,7 +49,7 @@ public final class FlatVectors {
     /**
      * Zeroed buffers.
      *
-     * @param matrixType type of the {@link VectorKind#MATMUL} vectors: F32 or BF16; the others are fp32
+     * @param matrixType see {@link VectorKind#hasMatrixType}: F32 or BF16; the others are fp32
      */
     public static FlatVectors zeros(ParameterTable table, DType matrixType) {
         return zeros(table, matrixType, BufferSource.PRIVATE);
@@ -89,7 +89,7 @@ public final class FlatVectors {
 
     /** The element type of a vector, given that of the matrices. */
     public static DType type(FlatVector vector, DType matrixType) {
-        return vector.kind() == VectorKind.MATMUL ? matrixType : DType.F32;
+        return vector.kind().hasMatrixType() ? matrixType : DType.F32;
     }
 
     /** Returns randomly initialized weights for a seed. */
@@ -126,7 +126,7 @@ public final class FlatVectors {
 
     /** Element type of a vector. */
     public DType dtype(int vector) {
-        return table.vectors().get(vector).kind() == VectorKind.MATMUL ? matrixType : otherType;
+        return table.vectors().get(vector).kind().hasMatrixType() ? matrixType : otherType;
     }
 
     /** Returns views of all vectors in order, each with an independent position. */

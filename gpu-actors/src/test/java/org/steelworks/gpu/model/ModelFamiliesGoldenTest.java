@@ -49,6 +49,7 @@ import org.steelworks.gpu.vector.VectorModel;
  */
 public class ModelFamiliesGoldenTest {
     private static final String FOLDER = System.getProperty("steel.families", "families");
+    private static final String CASE_PREFIX = System.getProperty("steel.families.case", "");
     private static final int BATCH_SIZE = 2;
     private static final int GRADIENT_SAMPLES = 24;
 
@@ -66,6 +67,9 @@ public class ModelFamiliesGoldenTest {
         assertThat(cases).isNotEmpty();
         device.run(library -> {
             for (Map.Entry<String, JsonNode> testCase : cases.properties()) {
+                if (!testCase.getKey().startsWith(CASE_PREFIX)) {
+                    continue;
+                }
                 ModelSpec spec =
                         ModelConfigReader.read(testCase.getValue().get("config").toString(), testCase.getKey());
                 if (!OnDevice.supports(library, spec, precision)) {
@@ -119,6 +123,7 @@ public class ModelFamiliesGoldenTest {
             this.precision = precision;
             this.table = table;
             this.sortedParameters = table.parameters().stream()
+                    .filter(parameter -> !table.isBuffer(parameter))
                     .sorted(Comparator.comparing(Parameter::name))
                     .toList();
             this.ids = GoldenFiles.ints(golden.get("ids"));
@@ -316,6 +321,9 @@ public class ModelFamiliesGoldenTest {
                         .isLessThanOrEqualTo(tolerance);
             }
             assertThat(golden.remaining()).isZero();
+            assertThat(table.pieces())
+                    .filteredOn(piece -> table.isBuffer(piece.parameter()))
+                    .allMatch(piece -> gradient.bytes(piece).asFloatBuffer().get() == 0);
         }
     }
 }

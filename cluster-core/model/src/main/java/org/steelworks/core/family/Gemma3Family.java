@@ -17,8 +17,6 @@ final class Gemma3Family extends BlockFamily {
              "num_attention_heads": 8, "num_key_value_heads": 4, "head_dim": 256, "max_position_embeddings": 131072,
              "pad_token_id": 0, "eos_token_id": 1, "bos_token_id": 2, "tie_word_embeddings": true,
              "sliding_window": 4096}""";
-    private static final String ACTIVATION = "hidden_activation";
-    private static final String GELU = "gelu_pytorch_tanh";
     private static final String LOCAL_THETA = "rope_local_base_freq";
     private static final String QUERY_SCALAR = "query_pre_attn_scalar";
 
@@ -38,9 +36,6 @@ final class Gemma3Family extends BlockFamily {
 
     @Override
     void describe(ConfigKeys keys, ModelSpec.Builder model, BlockSpec.Builder blocks) {
-        if (!List.of(GELU, "gelu_new").contains(keys.text(ACTIVATION, GELU))) {
-            throw keys.invalid(ACTIVATION, "the supported activation is " + GELU);
-        }
         for (String cap : List.of("attn_logit_softcapping", "final_logit_softcapping")) {
             if (keys.has(cap)) {
                 throw keys.invalid(cap, "soft caps are not supported");
@@ -59,13 +54,10 @@ final class Gemma3Family extends BlockFamily {
                 .attentionBias(attentionBias(keys))
                 .window(LayerConfig.window(keys, types))
                 .rope(RopeConfig.readOf(LayerType.FULL_ATTENTION, keys, keys.number(RopeConfig.THETA, 1e6)));
-        blocks.layerTypes(types)
+        GemmaModules.describe(keys, blocks)
+                .layerTypes(types)
                 .slidingRope(RopeConfig.readOf(LayerType.SLIDING_ATTENTION, keys, keys.number(LOCAL_THETA, 1e4)))
-                .name(ModuleRole.MIXER_POST_NORM, "post_attention_layernorm")
-                .name(ModuleRole.MLP_PRE_NORM, "pre_feedforward_layernorm")
-                .name(ModuleRole.MLP_POST_NORM, "post_feedforward_layernorm")
                 .with(BlockSpec.Option.GAIN_OFFSET)
-                .with(BlockSpec.Option.GELU)
                 .multipliers(new BlockSpec.Multipliers(
                         StrictMath.sqrt(keys.integer("hidden_size", 0)),
                         1,
@@ -75,10 +67,8 @@ final class Gemma3Family extends BlockFamily {
 
     @Override
     void write(ModelSpec spec, ObjectNode config) {
-        config.remove("hidden_act");
-        config.put(ACTIVATION, GELU)
-                .put(ATTENTION_BIAS, hasAttentionBias(spec))
-                .put(QUERY_SCALAR, (int) Math.round(StrictMath.pow(spec.attentionScale(), -2)))
+        GemmaModules.write(spec, config);
+        config.put(QUERY_SCALAR, (int) Math.round(StrictMath.pow(spec.attentionScale(), -2)))
                 .put(
                         LOCAL_THETA,
                         Objects.requireNonNull(spec.blocks().slidingRope()).theta());

@@ -184,6 +184,10 @@ public final class GgufMapping {
             case DELTA_NORM -> "ssm_norm";
             case DELTA_OUT -> "ssm_out";
             case FINAL_NORM -> "output_norm";
+            case LAYER_INPUT_GATE -> "inp_gate";
+            case LAYER_INPUT_OUT -> "proj";
+            case LAYER_INPUT_POST_NORM -> "post_norm";
+            case LAYER_SCALAR -> "layer_output_scale";
         };
     }
 }

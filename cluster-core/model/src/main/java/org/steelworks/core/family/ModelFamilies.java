@@ -18,6 +18,7 @@ public final class ModelFamilies {
             STEEL,
             new Qwen35Family(),
             new Gemma3Family(),
+            new Gemma4Family(),
             new Olmo2Family(),
             new Olmo3Family(),
             new Phi3Family(),

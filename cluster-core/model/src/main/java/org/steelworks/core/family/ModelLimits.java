@@ -21,6 +21,7 @@ final class ModelLimits {
     private static final int MAX_SLOTS = 1 << 12;
     private static final int MAX_CONV_TAPS = 1 << 8;
     private static final int MAX_DELTA_STATE = 1 << 26;
+    private static final int MAX_LAYER_EMBEDDING = 1 << 28;
     private static final long MAX_PARAMETERS = 1L << 41;
 
     private ModelLimits() {}
@@ -34,6 +35,7 @@ final class ModelLimits {
         requireAtMost("intermediate_size", feedForward.intermediateSize(), MAX_INTERMEDIATE_SIZE);
         requireAtMost("num_attention_heads", model.attention().heads(), MAX_HEADS);
         requireAtMost("head_dim", model.attention().headSize(), MAX_HEAD_SIZE);
+        requireAtMost("global_head_dim", model.blocks().fullHeadSize(), MAX_HEAD_SIZE);
         requireAtMost("max_position_embeddings", model.maxPositionEmbeddings(), MAX_POSITIONS);
         requireAtMost(
                 "n_experts x num_hidden_layers", (long) feedForward.experts() * model.layers(), MAX_TOTAL_EXPERTS);
@@ -48,6 +50,14 @@ final class ModelLimits {
                     "linear_num_value_heads x linear_key_head_dim x linear_value_head_dim",
                     rule.valueWidth() * rule.keySize(),
                     MAX_DELTA_STATE);
+        }
+        BlockSpec.LayerInputs inputs = model.blocks().layerInputs();
+        if (inputs != null) {
+            long rows = (long) model.vocabSize() + inputs.spareRows();
+            requireAtMost(
+                    "vocab_size_per_layer_input x hidden_size_per_layer_input",
+                    rows * inputs.size(),
+                    MAX_LAYER_EMBEDDING);
         }
         // the limits above keep this table small and its sum far from overflow
         requireAtMost("the number of parameters", ParameterTable.of(model).elements(), MAX_PARAMETERS);

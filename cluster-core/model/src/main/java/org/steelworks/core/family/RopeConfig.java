@@ -202,7 +202,7 @@ final class RopeConfig {
     /** Checks that the RoPE fits the size of the heads. */
     static void checkSizes(ModelSpec spec) {
         RopeSpec rope = spec.rope();
-        int size = rope.rotarySize(spec.attention().headSize());
+        int size = rope.rotarySize(spec.attentionOf(LayerType.FULL_ATTENTION).headSize());
         if (size == 0 || size % 2 != 0) {
             throw new IllegalArgumentException("key " + PARTIAL_ROTARY_FACTOR + " is " + rope.rotaryFraction()
                     + ": it selects " + size + " elements of a head, and a positive even number is expected");

@@ -13,8 +13,9 @@ final class Unsupported {
 
     private static final List<Kind> KINDS = List.of(
             new Kind("gemma2", "Gemma 2 is not supported, because it caps its attention scores"),
-            new Kind("gemma4.*", "Gemma 4 is not supported, because its layers share keys and values"),
-            new Kind("gemma3n.*", "Gemma 3n is not supported, because its layers share keys and values"),
+            new Kind("gemma4_vision", "images are not supported"),
+            new Kind("gemma4_audio", "audio is not supported"),
+            new Kind("gemma3n.*", "Gemma 3n is not supported, because it has several residual streams"),
             new Kind(".*(mamba|jamba|zamba|bamba).*|falcon_h1|nemotron_h", MAMBA),
             new Kind(".*moe.*|mixtral|gpt_oss|deepseek_v.*|qwen3_next|llama4.*", EXPERTS),
             new Kind(".*(_vl|llava|paligemma).*", "images are not supported"));

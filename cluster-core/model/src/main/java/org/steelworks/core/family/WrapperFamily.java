@@ -15,6 +15,7 @@ import org.steelworks.core.spec.ModelSpec;
 public enum WrapperFamily implements Keyed {
     QWEN3_5("Qwen3_5ForConditionalGeneration", "qwen3_5_text"),
     GEMMA3("Gemma3ForConditionalGeneration", "gemma3_text"),
+    GEMMA4("Gemma4ForConditionalGeneration", "gemma4_text"),
     MISTRAL3("Mistral3ForConditionalGeneration", "mistral ministral3");
 
     /** The key of the text model's configuration. */

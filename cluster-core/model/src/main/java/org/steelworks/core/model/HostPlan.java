@@ -59,7 +59,7 @@ public record HostPlan(
         return train.precision() == TrainSpec.Precision.FP32
                 ? 0
                 : table.vectors().stream()
-                        .filter(vector -> vector.kind() == VectorKind.MATMUL)
+                        .filter(vector -> vector.kind().hasMatrixType())
                         .mapToLong(FlatVector::length)
                         .sum();
     }

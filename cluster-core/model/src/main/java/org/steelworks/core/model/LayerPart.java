@@ -1,7 +1,7 @@
 package org.steelworks.core.model;
 
 /**
- * The parameter groups of a decoder layer, in the order in which they are stored in the layer's two flat vectors. A
+ * The parameter groups of a decoder layer, in the order in which they are stored in the layer's flat vectors. A
  * group that a model lacks has length 0, so each group has the same index in every model. {@code kernels/layout.ts}
  * lists the same order, up to {@link #KEY_GAIN}. Only the general block has the later ones.
  */
@@ -31,7 +31,13 @@ public enum LayerPart {
     /** The parameters of a convolution or the delta rule. */
     CORE(VectorKind.FP32),
     MIXER_OUTPUT_GAIN(VectorKind.FP32),
-    MLP_OUTPUT_GAIN(VectorKind.FP32);
+    MLP_OUTPUT_GAIN(VectorKind.FP32),
+    /** The parts of the block that gates a layer's own input, and the embedding for that input. */
+    LAYER_INPUT_IN(VectorKind.MATMUL),
+    LAYER_INPUT_OUT(VectorKind.MATMUL),
+    LAYER_INPUT_GAIN(VectorKind.FP32),
+    LAYER_EMBEDDING(VectorKind.LOOKUP),
+    LAYER_SCALAR(VectorKind.FP32);
 
     private final VectorKind kind;
 

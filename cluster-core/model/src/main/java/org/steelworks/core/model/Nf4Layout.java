@@ -50,7 +50,7 @@ public record Nf4Layout(FlatVector vector, List<Range> ranges, DType keptType) {
                 kept += quantized ? 0 : range.length;
             }
             layouts.add(new Nf4Layout(
-                    vector, List.copyOf(ranges), vector.kind() == VectorKind.MATMUL ? matrixType : DType.F32));
+                    vector, List.copyOf(ranges), vector.kind().hasMatrixType() ? matrixType : DType.F32));
         }
         return layouts;
     }

@@ -1,5 +1,7 @@
 package org.steelworks.core.model;
 
+import org.steelworks.core.spec.BlockSpec;
+import java.util.Objects;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -23,6 +25,19 @@ import org.steelworks.core.tensor.Shape;
  * checkpoint entries. The frozen parameters are in {@link #base}.
  */
 public final class ParameterTable {
+    public static final String EMBEDDING = "model.embed_tokens.weight";
+
+    /** The projection of the embedded tokens for {@link BlockSpec.LayerInputs}, and the gain of its norm. */
+    public static final String CONTEXT_PROJECTION = "model.per_layer_model_projection.weight";
+
+    public static final String CONTEXT_GAIN = "model.per_layer_projection_norm.weight";
+
+    /**
+     * The name of a layer's own embedding inside that layer. transformers has one matrix {@code model.} with this name,
+     * in which the layers' columns lie side by side.
+     */
+    public static final String LAYER_EMBEDDING = "embed_tokens_per_layer.weight";
+
     /** The fp32 elements that one buffer holds: just under 2 GiB. */
     private static final long MAX_VECTOR_ELEMENTS = (Integer.MAX_VALUE - AlignedBuffers.ALIGNMENT) / Float.BYTES;
 
@@ -85,7 +100,7 @@ public final class ParameterTable {
         return spec.layers() + 2;
     }
 
-    /** Returns the non-empty vectors ordered by section, with each section's matmul vector before its fp32 vector. */
+    /** Returns the non-empty vectors ordered by section. The embedding comes first, and a layer's follow their kinds. */
     public List<FlatVector> vectors() {
         return List.copyOf(vectors);
     }
@@ -103,6 +118,14 @@ public final class ParameterTable {
             }
         }
         return null;
+    }
+
+    /** Returns the vectors that hold a parameter. Only a large embedding or head has several. */
+    public List<FlatVector> vectorsOf(String name) {
+        return pieces.stream()
+                .filter(piece -> piece.parameter().name().equals(name))
+                .map(piece -> vectors.get(piece.vector()))
+                .toList();
     }
 
     /** Parameters in order of vector and offset. */
@@ -128,10 +151,20 @@ public final class ParameterTable {
         return partLengths.getOrDefault(part, 0L);
     }
 
-    /** Whether a parameter is a matrix of a decoder layer. These are the parameters that Muon updates. */
+    /** Whether a parameter is a matrix of a decoder layer, and no embedding. Muon updates these parameters. */
     public boolean isLayerMatrix(Parameter parameter) {
-        int section = vectors.get(parameter.vector()).section();
-        return parameter.shape().rank() == 2 && section >= 1 && section <= spec.layers();
+        FlatVector vector = vectors.get(parameter.vector());
+        return parameter.shape().rank() == 2
+                && vector.section() >= 1
+                && vector.section() <= spec.layers()
+                && vector.kind() != VectorKind.LOOKUP;
+    }
+
+    /** Whether a tensor is a buffer in transformers. Its gradient is zero, and the optimizer never changes it. */
+    public boolean isBuffer(Parameter parameter) {
+        BlockSpec blocks = spec.blocks();
+        return blocks.has(ModuleRole.LAYER_SCALAR)
+                && LoraSpec.matches(blocks.name(ModuleRole.LAYER_SCALAR), parameter.name());
     }
 
     /** Number of trainable elements. */
@@ -166,10 +199,16 @@ public final class ParameterTable {
         SectionBuilder section = new SectionBuilder(0);
         section.add(
                 VectorKind.FP32,
-                "model.embed_tokens.weight",
+                EMBEDDING,
                 Shape.of(spec.vocabSize(), spec.hiddenSize()),
-                linearInit().withZeroRow(spec.blocks().paddingRow()));
+                embeddingInit());
         section.close();
+        BlockSpec.LayerInputs inputs = spec.blocks().layerInputs();
+        if (inputs != null) {
+            Shape projection = Shape.of((long) spec.layers() * inputs.size(), spec.hiddenSize());
+            section.addAsVector(VectorKind.MATMUL, CONTEXT_PROJECTION, projection, linearInit());
+            section.addAsVector(VectorKind.FP32, CONTEXT_GAIN, Shape.of(inputs.size()), gainInit());
+        }
     }
 
     private void addLayer(int layer) {
@@ -179,7 +218,7 @@ public final class ParameterTable {
         addTensors(section, prefix, mixer);
         addLinears(section, prefix, mixer.inputs(), LayerPart.QKV, LayerPart.QKV_BIAS);
         addLinears(section, prefix, List.of(mixer.output()), LayerPart.OUTPUT, LayerPart.OUTPUT_BIAS);
-        Block mlp = Block.mlp(spec);
+        Block mlp = Block.mlp(spec, layer);
         addTensors(section, prefix, mlp);
         if (spec.feedForward().isSwiGlu()) {
             addLinears(section, prefix, mlp.inputs(), LayerPart.MLP_IN, LayerPart.MLP_IN_BIAS);
@@ -188,7 +227,21 @@ public final class ParameterTable {
             addFeedForward(section, prefix + "mlp.");
             addMixture(section, prefix + "mlp.");
         }
+        Block.ofLayerInput(spec, layer).ifPresent(block -> addLayerInput(section, prefix, block));
+        if (spec.blocks().has(ModuleRole.LAYER_SCALAR)) {
+            String name = prefix + spec.blocks().name(ModuleRole.LAYER_SCALAR);
+            section.add(LayerPart.LAYER_SCALAR, name, Shape.of(1), Parameter.Init.ONE);
+        }
         section.close();
+    }
+
+    private void addLayerInput(SectionBuilder section, String prefix, Block block) {
+        addTensors(section, prefix, block);
+        addLinears(section, prefix, block.inputs(), LayerPart.LAYER_INPUT_IN, LayerPart.LAYER_INPUT_IN);
+        addLinears(section, prefix, List.of(block.output()), LayerPart.LAYER_INPUT_OUT, LayerPart.LAYER_INPUT_OUT);
+        BlockSpec.LayerInputs inputs = Objects.requireNonNull(spec.blocks().layerInputs());
+        Shape shape = Shape.of((long) spec.vocabSize() + inputs.spareRows(), inputs.size());
+        section.add(LayerPart.LAYER_EMBEDDING, prefix + LAYER_EMBEDDING, shape, embeddingInit());
     }
 
     private void addLinears(
@@ -218,6 +271,7 @@ public final class ParameterTable {
             case MIXER_POST_NORM -> LayerPart.MIXER_OUTPUT_GAIN;
             case MLP_PRE_NORM -> LayerPart.POST_ATTENTION_GAIN;
             case MLP_POST_NORM -> LayerPart.MLP_OUTPUT_GAIN;
+            case LAYER_INPUT_POST_NORM -> LayerPart.LAYER_INPUT_GAIN;
             case QUERY_NORM -> LayerPart.QUERY_GAIN;
             case KEY_NORM -> LayerPart.KEY_GAIN;
             default -> LayerPart.CORE;
@@ -310,6 +364,10 @@ public final class ParameterTable {
         return new Parameter.Init(0, spec.initializerRange());
     }
 
+    private Parameter.Init embeddingInit() {
+        return linearInit().withZeroRow(spec.blocks().paddingRow());
+    }
+
     private Parameter.Init gainInit() {
         return new Parameter.Init(1 - spec.blocks().gainOffset(), 0);
     }
@@ -332,6 +390,11 @@ public final class ParameterTable {
 
         void add(LayerPart part, String name, Shape shape, Parameter.Init init) {
             parts.computeIfAbsent(part, p -> new ArrayList<>()).add(new Entry(name, shape, init));
+        }
+
+        /** Lays out a parameter at once, as a vector of its own. */
+        void addAsVector(VectorKind kind, String name, Shape shape, Parameter.Init init) {
+            layOut(kind, List.of(new Entry(name, shape, init)));
         }
 
         void close() {

@@ -1,7 +1,7 @@
 package org.steelworks.core.spec;
 
 /**
- * The attention configuration, shared by all layers that have attention.
+ * The attention configuration.
  *
  * @param heads the number of query heads
  * @param kvHeads the number of key/value heads, which must divide {@code heads}
@@ -36,6 +36,10 @@ public record AttentionSpec(int heads, int kvHeads, int headSize, Bias bias, boo
         if (window < 0) {
             throw new IllegalArgumentException("sliding_window is " + window + ", must be at least 1");
         }
+    }
+
+    AttentionSpec withHeadSize(int size) {
+        return new AttentionSpec(heads, kvHeads, size, bias, qkNorm, window);
     }
 
     /** Width of all query heads. */

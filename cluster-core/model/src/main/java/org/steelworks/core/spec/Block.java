@@ -8,16 +8,20 @@ import java.util.stream.Stream;
 import org.steelworks.core.tensor.Shape;
 
 /**
- * Half of a decoder layer: {@code h + multiplier * postNorm(output(core(inputs(preNorm(h)))))}. The first half is the
- * mixer, whose core combines positions. The second is the MLP. All names are those inside a layer.
+ * A part of a decoder layer: {@code h + multiplier * postNorm(output(core(inputs(preNorm(h)))))}. The first is the
+ * mixer, whose core combines positions. The second is the MLP. {@link BlockSpec.LayerInputs} adds a third. All names
+ * are those inside a layer.
  *
  * @param inputs the projections of the normalized input. The core gets their results side by side
+ * @param carriedWidth the width of a tensor that comes from outside the block, and follows those results. It is the
+ *     keys and values of an earlier layer, or the layer's own input. 0 if there is none
  * @param coreParameters the core's own parameters, which stay in fp32
  */
 public record Block(
         Core core,
         Optional<Tensor> preNorm,
         List<Linear> inputs,
+        long carriedWidth,
         List<Tensor> coreParameters,
         Linear output,
         Optional<Tensor> postNorm) {
@@ -46,11 +50,16 @@ public record Block(
 
     /** The blocks of a layer. Steel-LLM's variants of the MLP are no block, so their layers have only the mixer. */
     public static List<Block> of(ModelSpec model, int layer) {
-        return model.feedForward().isSwiGlu() ? List.of(mixer(model, layer), mlp(model)) : List.of(mixer(model, layer));
+        List<Block> blocks = new ArrayList<>(List.of(mixer(model, layer)));
+        if (model.feedForward().isSwiGlu()) {
+            blocks.add(mlp(model, layer));
+        }
+        ofLayerInput(model, layer).ifPresent(blocks::add);
+        return List.copyOf(blocks);
     }
 
     public static Block mixer(ModelSpec model, int layer) {
-        Modules modules = new Modules(model);
+        Modules modules = new Modules(model, layer);
         return switch (model.layerType(layer)) {
             case FULL_ATTENTION, SLIDING_ATTENTION -> modules.attention();
             case LINEAR_ATTENTION -> modules.deltaRule();
@@ -58,8 +67,14 @@ public record Block(
         };
     }
 
-    public static Block mlp(ModelSpec model) {
-        return new Modules(model).mlp();
+    public static Block mlp(ModelSpec model, int layer) {
+        return new Modules(model, layer).mlp();
+    }
+
+    /** The block that gates the layer's own input, if the model has {@link BlockSpec.LayerInputs}. */
+    public static Optional<Block> ofLayerInput(ModelSpec model, int layer) {
+        return Optional.ofNullable(model.blocks().layerInputs())
+                .map(inputs -> new Modules(model, layer).layerInput(inputs.size()));
     }
 
     /** The input projections, followed by the output projection. */
@@ -69,37 +84,57 @@ public record Block(
 
     /** The width of the core's input. */
     public long inputWidth() {
-        return inputs.stream().mapToLong(Linear::outFeatures).sum();
+        return inputs.stream().mapToLong(Linear::outFeatures).sum() + carriedWidth;
     }
 
     /** Collects the modules of one block. */
     private static final class Modules {
         private final ModelSpec model;
         private final BlockSpec blocks;
+        private final int layer;
         private final List<Linear> inputs = new ArrayList<>();
         private final List<Tensor> coreParameters = new ArrayList<>();
 
-        Modules(ModelSpec model) {
+        private long carriedWidth;
+
+        Modules(ModelSpec model, int layer) {
+            this.layer = layer;
             this.model = model;
             this.blocks = model.blocks();
         }
 
         Block mlp() {
             FeedForwardSpec mlp = model.feedForward();
+            int inner = model.innerSizeOf(layer);
             if (blocks.has(ModuleRole.GATE_UP)) {
-                input(ModuleRole.GATE_UP, 2L * mlp.innerSize(), mlp.bias());
+                input(ModuleRole.GATE_UP, 2L * inner, mlp.bias());
             } else {
-                input(ModuleRole.GATE, mlp.innerSize(), mlp.bias());
-                input(ModuleRole.UP, mlp.innerSize(), mlp.bias());
+                input(ModuleRole.GATE, inner, mlp.bias());
+                input(ModuleRole.UP, inner, mlp.bias());
             }
-            return block(Core.GATED_MLP, ModuleRole.DOWN, mlp.innerSize(), mlp.bias());
+            return block(Core.GATED_MLP, ModuleRole.DOWN, inner, mlp.bias());
+        }
+
+        Block layerInput(int size) {
+            input(ModuleRole.LAYER_INPUT_GATE, size, false);
+            return new Block(
+                    Core.GATED_MLP,
+                    Optional.empty(),
+                    List.copyOf(inputs),
+                    size,
+                    List.of(),
+                    output(ModuleRole.LAYER_INPUT_OUT, size, false),
+                    norm(ModuleRole.LAYER_INPUT_POST_NORM));
         }
 
         Block attention() {
-            AttentionSpec attention = model.attention();
+            AttentionSpec attention = model.attentionOf(layer);
             boolean bias = attention.bias() != AttentionSpec.Bias.NONE;
             long queries = (blocks.has(BlockSpec.Option.GATED_QUERY) ? 2 : 1) * attention.queryWidth();
-            if (blocks.has(ModuleRole.QUERY_KEY_VALUE)) {
+            if (model.readsKeys(layer)) {
+                input(ModuleRole.QUERY, queries, bias);
+                carriedWidth = 2 * attention.kvWidth();
+            } else if (blocks.has(ModuleRole.QUERY_KEY_VALUE)) {
                 input(ModuleRole.QUERY_KEY_VALUE, queries + 2 * attention.kvWidth(), bias);
             } else {
                 input(ModuleRole.QUERY, queries, bias);
@@ -112,7 +147,9 @@ public record Block(
             if (attention.qkNorm()) {
                 boolean wide = blocks.has(BlockSpec.Option.WIDE_QK_NORM);
                 own(ModuleRole.QUERY_NORM, ".weight", wide ? attention.queryWidth() : attention.headSize());
-                own(ModuleRole.KEY_NORM, ".weight", wide ? attention.kvWidth() : attention.headSize());
+                if (!model.readsKeys(layer)) {
+                    own(ModuleRole.KEY_NORM, ".weight", wide ? attention.kvWidth() : attention.headSize());
+                }
             }
             return block(
                     Core.ATTENTION,
@@ -158,9 +195,14 @@ public record Block(
                     core,
                     norm(mlp ? ModuleRole.MLP_PRE_NORM : ModuleRole.MIXER_PRE_NORM),
                     List.copyOf(inputs),
+                    carriedWidth,
                     List.copyOf(coreParameters),
-                    new Linear(output, blocks.name(output), model.hiddenSize(), coreWidth, bias),
+                    output(output, coreWidth, bias),
                     norm(mlp ? ModuleRole.MLP_POST_NORM : ModuleRole.MIXER_POST_NORM));
+        }
+
+        private Linear output(ModuleRole role, long coreWidth, boolean bias) {
+            return new Linear(role, blocks.name(role), model.hiddenSize(), coreWidth, bias);
         }
 
         private Optional<Tensor> norm(ModuleRole role) {

@@ -20,6 +20,10 @@ import org.jspecify.annotations.Nullable;
  * @param deltaRule the sizes of linear attention, or null if there is none
  * @param paddingRow the embedding's {@code padding_idx}, or -1. That row starts as zeros, and its lookups give it no
  *     gradient
+ * @param fullHeadSize the head size of full attention, or 0 if it is {@link AttentionSpec#headSize}
+ * @param sharedKeys the layers that have no keys and values of their own, or null if there are none
+ * @param layerInputs the embedding that each layer has, or null if there is none
+ * @param logitCap c, if the logits are {@code c * tanh(z / c)}, and otherwise 0
  */
 public record BlockSpec(
         List<LayerType> layerTypes,
@@ -31,7 +35,11 @@ public record BlockSpec(
         @Nullable QueryScale queryScale,
         int convTaps,
         @Nullable DeltaRule deltaRule,
-        int paddingRow) {
+        int paddingRow,
+        int fullHeadSize,
+        @Nullable SharedKeys sharedKeys,
+        @Nullable LayerInputs layerInputs,
+        double logitCap) {
 
     /** The layers of Llama, Mistral, Qwen2 and Qwen3. */
     public static final BlockSpec STANDARD = builder().build();
@@ -47,7 +55,9 @@ public record BlockSpec(
         /** QK-norm covers all heads together, instead of each head alone. */
         WIDE_QK_NORM,
         /** A convolution layer has biases in its convolution and both projections. */
-        CONV_BIAS
+        CONV_BIAS,
+        /** Each value head passes through a norm without a gain. */
+        VALUE_NORM
     }
 
     /**
@@ -100,6 +110,32 @@ public record BlockSpec(
         }
     }
 
+    /**
+     * The last layers read the keys and values of the latest earlier layer that has their type and its own keys.
+     *
+     * @param layers the number of these readers
+     * @param widensMlp whether their MLP has twice the width
+     */
+    public record SharedKeys(int layers, boolean widensMlp) {
+        public SharedKeys {
+            ModelSpec.requirePositive("num_kv_shared_layers", layers);
+        }
+    }
+
+    /**
+     * Each layer ends with a third block, which gates an input of its own. That input is {@code (context + sqrt(size) *
+     * row) / sqrt(2)}. The row is the token's in the layer's embedding. The context is the layer's slice of a
+     * projection of the embedded token, divided by the root of the hidden size and normalized.
+     *
+     * @param size the width of a layer's input
+     * @param spareRows the rows that these embeddings have beyond the vocabulary
+     */
+    public record LayerInputs(int size, int spareRows) {
+        public LayerInputs {
+            ModelSpec.requirePositive("hidden_size_per_layer_input", size);
+        }
+    }
+
     public BlockSpec {
         layerTypes = List.copyOf(layerTypes);
         layersWithoutRope = List.copyOf(layersWithoutRope);
@@ -126,7 +162,11 @@ public record BlockSpec(
                 .queryScale(queryScale)
                 .convTaps(convTaps)
                 .deltaRule(deltaRule)
-                .paddingRow(paddingRow);
+                .paddingRow(paddingRow)
+                .fullHeadSize(fullHeadSize)
+                .sharedKeys(sharedKeys)
+                .layerInputs(layerInputs)
+                .logitCap(logitCap);
         names.forEach(builder::name);
         options.forEach(builder::with);
         return builder;
@@ -167,6 +207,10 @@ public record BlockSpec(
         private int convTaps;
         private @Nullable DeltaRule deltaRule;
         private int paddingRow = -1;
+        private int fullHeadSize;
+        private @Nullable SharedKeys sharedKeys;
+        private @Nullable LayerInputs layerInputs;
+        private double logitCap;
 
         private Builder() {}
 
@@ -230,6 +274,26 @@ public record BlockSpec(
             return this;
         }
 
+        public Builder fullHeadSize(int fullHeadSize) {
+            this.fullHeadSize = fullHeadSize;
+            return this;
+        }
+
+        public Builder sharedKeys(@Nullable SharedKeys sharedKeys) {
+            this.sharedKeys = sharedKeys;
+            return this;
+        }
+
+        public Builder layerInputs(@Nullable LayerInputs layerInputs) {
+            this.layerInputs = layerInputs;
+            return this;
+        }
+
+        public Builder logitCap(double logitCap) {
+            this.logitCap = logitCap;
+            return this;
+        }
+
         public BlockSpec build() {
             return new BlockSpec(
                     layerTypes,
@@ -241,7 +305,11 @@ public record BlockSpec(
                     queryScale,
                     convTaps,
                     deltaRule,
-                    paddingRow);
+                    paddingRow,
+                    fullHeadSize,
+                    sharedKeys,
+                    layerInputs,
+                    logitCap);
         }
     }
 }

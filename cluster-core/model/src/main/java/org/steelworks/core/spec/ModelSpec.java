@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * @param initializerRange the standard deviation of the initial linear and embedding weights
  * @param rmsNormEps the epsilon added to the mean square in RMSNorm
  * @param tied whether the head shares the embedding's weights
- * @param attention the attention of every layer that has one
+ * @param attention the attention; see {@link #attentionOf} for that of a layer
  * @param rope the rotary position embedding; see {@link #ropeOf} for that of a layer
  * @param feedForward the feed-forward block of every layer
  * @param bosId the BOS token id, or -1 if absent
@@ -163,6 +163,48 @@ public record ModelSpec(
     /** The number of positions that a layer's attention sees, including the query's own, or 0 for all. */
     public int windowOf(int layer) {
         return layerType(layer) == LayerType.SLIDING_ATTENTION ? attention.window() : 0;
+    }
+
+    /** The attention of the layers of one type. */
+    public AttentionSpec attentionOf(LayerType type) {
+        return type == LayerType.FULL_ATTENTION && blocks.fullHeadSize() != 0
+                ? attention.withHeadSize(blocks.fullHeadSize())
+                : attention;
+    }
+
+    public AttentionSpec attentionOf(int layer) {
+        return attentionOf(layerType(layer));
+    }
+
+    /** The layer whose keys and values this layer attends to. That is the layer itself, unless it is a reader. */
+    public int keySource(int layer) {
+        BlockSpec.SharedKeys shared = blocks.sharedKeys();
+        int firstReader = layers - (shared == null ? 0 : shared.layers());
+        if (layer >= firstReader) {
+            for (int source = firstReader - 1; source >= 0; source--) {
+                if (layerType(source) == layerType(layer)) {
+                    return source;
+                }
+            }
+        }
+        return layer;
+    }
+
+    /** Whether a layer attends to the keys and values of an earlier one. It then has no cache. */
+    public boolean readsKeys(int layer) {
+        return keySource(layer) != layer;
+    }
+
+    /** Whether later layers read this layer's keys and values. */
+    public boolean sharesKeys(int layer) {
+        return blocks.sharedKeys() != null
+                && IntStream.range(layer + 1, layers).anyMatch(reader -> keySource(reader) == layer);
+    }
+
+    /** The inner width of a layer's MLP. */
+    public int innerSizeOf(int layer) {
+        BlockSpec.SharedKeys shared = blocks.sharedKeys();
+        return feedForward.innerSize() * (shared != null && shared.widensMlp() && readsKeys(layer) ? 2 : 1);
     }
 
     /** The RoPE of a layer, or empty if the layer rotates nothing. */

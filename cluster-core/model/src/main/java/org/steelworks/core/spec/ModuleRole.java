@@ -43,7 +43,14 @@ public enum ModuleRole implements Keyed {
     DELTA_OUT("linear_attn.out_proj"),
 
     /** The norm before the head. It is outside the layers, so its name is complete. */
-    FINAL_NORM("model.norm");
+    FINAL_NORM("model.norm"),
+
+    /** The modules of the block of {@link BlockSpec.LayerInputs}. */
+    LAYER_INPUT_GATE("per_layer_input_gate"),
+    LAYER_INPUT_OUT("per_layer_projection"),
+    LAYER_INPUT_POST_NORM("post_per_layer_input_norm"),
+    /** One number that multiplies the layer's output, and is never trained. Its name has no suffix. */
+    LAYER_SCALAR("");
 
     private final String usualName;
 

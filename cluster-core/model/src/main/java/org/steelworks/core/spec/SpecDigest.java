@@ -197,6 +197,18 @@ public final class SpecDigest {
                     .add(rule.keySize())
                     .add(rule.valueSize());
         }
+        if (b.fullHeadSize() != 0) {
+            out.put("full_head_size", b.fullHeadSize());
+        }
+        if (b.sharedKeys() != null) {
+            out.putArray("shared_keys").add(b.sharedKeys().layers()).add(b.sharedKeys().widensMlp());
+        }
+        if (b.layerInputs() != null) {
+            out.putArray("layer_inputs").add(b.layerInputs().size()).add(b.layerInputs().spareRows());
+        }
+        if (b.logitCap() != 0) {
+            out.put("logit_cap", exactDecimal(b.logitCap()));
+        }
     }
 
     private static ObjectNode data(DataSpec data, Map<String, String> digestByPath) {
