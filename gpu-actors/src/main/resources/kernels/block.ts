@@ -1,4 +1,4 @@
-# The frame of the general block. Half a decoder layer computes:
+# The frame of the general block. Each part of a decoder layer computes:
 #   h + multiplier * post_norm(out(core(in(pre_norm(h)))))
 # The norms, both projections and LoRA have their backward pass here. A core has only a forward pass, in cores.ts, which
 # autograd differentiates. The backward pass computes the core again, unless the forward pass has kept its graph.
@@ -6,6 +6,7 @@
 # Names and shapes are those of layer.ts. z is the core's input and u its output. y is the result of `out`.
 # `weights` is the layer's vector in the compute dtype, `small` its fp32 vector, and `adapter` its LoRA vector.
 # An absent part, or a gradient that is not needed, is an empty tensor.
+# carried.ts describes the tensors that a block takes from earlier sections, or hands to later ones.
 
 # Indices into `plan`, which BlockPlan.java writes. cores.ts has the indices below IN_WEIGHT.
 # Each of these parts has two integers, its start and its length. The first four are in `weights`.
@@ -148,6 +149,7 @@ def core_with_graph(
 
 # Runs a block, for training and for generation. cores.ts describes cos, sin, query_scale, spans and states.
 # Returns the block's output, then the six tensors that block_backward takes as `saved`, and then the new states.
+# If the block shares its keys and values, they are the last result.
 def block_forward(
     self,
     h_BSD: Tensor,
@@ -162,6 +164,7 @@ def block_forward(
     query_scale: Tensor,
     spans: Tensor,
     gradients: Tensor,
+    carried: Tensor,
     states: Optional[List[Tensor]] = None,
 ) -> List[Tensor]:
     dims, plan = self.to_ints(layout), self.to_ints(block_plan)
@@ -171,7 +174,7 @@ def block_forward(
     z, in_low = self.block_project(x_ND, weights, adapter, plan, False, factors, dims)
     own = self.block_part(small, plan, CORE_PARAMETERS)
     positions, nothing = [cos, sin, query_scale], torch.empty([0], device=z.device)
-    z = z.view(B, S, -1)
+    z = self.with_carried(z.view(B, S, -1), carried)
     new_states: List[Tensor] = []
     if int(gradients) != NO_GRADIENTS and self.keeps_graph(z, spans, plan):
         graph = self.core_with_graph(z, own, int(gradients) == ALL_GRADIENTS, positions, spans, plan, factors, dims)
@@ -184,10 +187,11 @@ def block_forward(
     branch = self.block_norm(y, post_norm, factors).view(B, S, D)
     out = torch.add(h_BSD, branch, alpha=float(factors[RESIDUAL_MULTIPLIER]))
     saved_y = y if post_norm.numel() != 0 else torch.empty_like(nothing)
-    return [out, saved_y, in_low, out_low] + graph + new_states
+    return [out, saved_y, in_low, out_low] + graph + new_states + self.handed_on(z, own, positions, plan, factors, dims)
 
 
 # Given the gradient of the block's output, stores the gradients of its parameters and returns the gradient of h.
+# Adds the gradient of `carried` to the fp32 carried_grad. handed_grad is the gradient of the shared keys and values.
 def block_backward(
     self,
     h_BSD: Tensor,
@@ -206,6 +210,8 @@ def block_backward(
     small_grads: Tensor,
     adapter_grads: Tensor,
     accumulate: Tensor,
+    carried_grad: Tensor,
+    handed_grad: Tensor,
     saved: List[Tensor],
 ) -> Tensor:
     dims, plan = self.to_ints(layout), self.to_ints(block_plan)
@@ -232,9 +238,13 @@ def block_backward(
             factors, dims
         )
     ]
-    core_grads = torch.autograd.grad([u], [z, own] if trains_own else [z], du)
+    outputs = [u] + self.handed_on(z, own, [cos, sin, query_scale], plan, factors, dims)
+    if len(outputs) == 2:
+        du.append(handed_grad.to(z.dtype))
+    core_grads = torch.autograd.grad(outputs, [z, own] if trains_own else [z], du)
     dz = core_grads[0]
     assert dz is not None
+    dz = self.without_carried(dz, carried_grad, sum(self.block_widths(plan, False)))
     if trains_own:
         self.store_grad(own_grad, core_grads[1], accumulate)
 

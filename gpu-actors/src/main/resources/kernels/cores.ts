@@ -58,6 +58,7 @@ def rotated(self, x_BSHE: Tensor, cos: Tensor, sin: Tensor) -> Tensor:
 
 
 # Returns queries [B, S, H, E], keys and values [B, S, K, E], and the gate of the output, which may be empty.
+# A layer that reads its keys and values gets them after their norms and RoPE. Its `own` has only the queries' gain.
 def attention_inputs(
     self, z: Tensor, own: Tensor, positions: List[Tensor], plan: List[int], factors: Tensor, dims: List[int]
 ) -> List[Tensor]:
@@ -68,13 +69,17 @@ def attention_inputs(
     q, k, v, gate = q.view(B, S, H, -1), k.view(B, S, K, E), v.view(B, S, K, E), gate.unsqueeze(3)
     if plan[HAS_GATED_QUERY] == 1:
         q, gate = q.chunk(2, dim=3)
+    has_keys = dims[KEY_ROLE] != READS_KEYS
     if own.numel() != 0:
-        sizes = [E, E] if own.numel() == 2 * E else [H * E, K * E]
-        q_gain, k_gain = (own + float(factors[GAIN_OFFSET])).split_with_sizes(sizes)
-        q, k = self.grouped_norm(q, q_gain, factors), self.grouped_norm(k, k_gain, factors)
+        q_size = E if own.numel() == (2 * E if has_keys else E) else H * E
+        q_gain, k_gain = (own + float(factors[GAIN_OFFSET])).split_with_sizes([q_size, own.numel() - q_size])
+        q, k = self.grouped_norm(q, q_gain, factors), (self.grouped_norm(k, k_gain, factors) if has_keys else k)
+    if dims[NORMS_VALUES] == 1 and has_keys:
+        v = v.float()
+        v = v * self.rms_rstd(v, factors[NORM_EPS])
     cos, sin, query_scale = positions
     if cos.numel() != 0:
-        q, k = self.rotated(q.float(), cos, sin), self.rotated(k.float(), cos, sin)
+        q, k = self.rotated(q.float(), cos, sin), (self.rotated(k.float(), cos, sin) if has_keys else k)
     if query_scale.numel() != 0:
         q = q * query_scale.unsqueeze(-1)
     if z.is_cuda and W % 8 != 0:

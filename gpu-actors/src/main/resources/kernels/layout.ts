@@ -17,6 +17,16 @@ FP32_LENGTHS = 20  # where the lengths of the 6 fp32 parts begin
 Q_NORM_LENGTH = 24  # 0 if the model has no QK-norm
 END_OF_LENGTHS = 26
 READS_CACHE_IN_PLACE = 26  # 1 changes the rounding of decoding, see Arithmetic.java
+# Only the general block has the next values. It has a layout for each layer, with that layer's HEAD_SIZE.
+LAYER = 27
+KEY_ROLE = 28
+NORMS_VALUES = 29
+PADDING_ROW = 30  # -1 if there is none
+
+# Values of dims[KEY_ROLE]: whether a layer's keys and values are carried to later layers, or come from an earlier one.
+OWN_KEYS = 0
+SHARES_KEYS = 1
+READS_KEYS = 2
 
 # Values of dims[MOE_KIND].
 SINGLE_MLP = 0

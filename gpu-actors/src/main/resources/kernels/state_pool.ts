@@ -100,6 +100,7 @@ def attention_step(self, inputs: List[Tensor], states: List[Tensor], scale: floa
 
 # Runs a mixer on one token of each row. See block_forward for the arguments.
 # Returns the block's output, and then the stacks that replace `states`. Attention has none.
+# A layer that reads keys gets the pool of their source, and writes the same values to the same place again.
 def block_step(
     self,
     h_R1D: Tensor,
@@ -112,6 +113,7 @@ def block_step(
     cos: Tensor,
     sin: Tensor,
     query_scale: Tensor,
+    carried: Tensor,
     states: List[Tensor],
 ) -> List[Tensor]:
     dims, plan = self.to_ints(layout), self.to_ints(block_plan)
@@ -119,6 +121,7 @@ def block_step(
     adapter = flat_adapter.to(weights.dtype)
     x_RD = self.block_norm(h_R1D, self.block_part(small, plan, PRE_NORM), factors).view(R, -1).to(weights.dtype)
     z = self.block_project(x_RD, weights, adapter, plan, False, factors, dims)[0].view(R, 1, -1)
+    z = self.with_carried(z, carried)
     own = self.block_part(small, plan, CORE_PARAMETERS)
     if plan[CORE_KIND] == ATTENTION:
         inputs = self.attention_inputs(z, own, [cos, sin, query_scale], plan, factors, dims)
@@ -129,7 +132,8 @@ def block_step(
         results = self.delta_span(z, own, states, plan, factors)
     y = self.block_project(results[0].reshape(R, -1), weights, adapter, plan, True, factors, dims)[0]
     branch = self.block_norm(y, self.block_part(small, plan, POST_NORM), factors).view(R, 1, -1)
-    return [torch.add(h_R1D, branch, alpha=float(factors[RESIDUAL_MULTIPLIER]))] + results[1:]
+    out = torch.add(h_R1D, branch, alpha=float(factors[RESIDUAL_MULTIPLIER]))
+    return [out] + results[1:] + self.handed_on(z, own, [cos, sin, query_scale], plan, factors, dims)
 
 
 # Returns an adapter and a plan that give a block the same result with one B for each projection. See block.ts.

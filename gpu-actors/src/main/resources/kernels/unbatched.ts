@@ -108,3 +108,128 @@ def delta_span(self, z: Tensor, own: Tensor, state: List[Tensor], plan: List[int
     )
     normed = self.grouped_norm(out.transpose(1, 2), gain, factors).flatten(2)
     return [(normed * F.silu(gate)).to(z.dtype), tail, memory]
+
+
+def attention_inputs(
+    self, z: Tensor, own: Tensor, positions: List[Tensor], plan: List[int], factors: Tensor, dims: List[int]
+) -> List[Tensor]:
+    H, K, E = dims[NUM_HEADS], dims[NUM_KV_HEADS], dims[HEAD_SIZE]
+    B, S, W = z.size()
+    Q = H * E * (1 + plan[HAS_GATED_QUERY])
+    q, k, v, gate = z.split_with_sizes([Q, K * E, K * E, W - Q - 2 * K * E], dim=2)
+    q, k, v, gate = q.view(B, S, H, -1), k.view(B, S, K, E), v.view(B, S, K, E), gate.unsqueeze(3)
+    if plan[HAS_GATED_QUERY] == 1:
+        q, gate = q.chunk(2, dim=3)
+    if own.numel() != 0:
+        sizes = [E, E] if own.numel() == 2 * E else [H * E, K * E]
+        q_gain, k_gain = (own + float(factors[GAIN_OFFSET])).split_with_sizes(sizes)
+        q, k = self.grouped_norm(q, q_gain, factors), self.grouped_norm(k, k_gain, factors)
+    cos, sin, query_scale = positions
+    if cos.numel() != 0:
+        q, k = self.rotated(q.float(), cos, sin), self.rotated(k.float(), cos, sin)
+    if query_scale.numel() != 0:
+        q = q * query_scale.unsqueeze(-1)
+    if z.is_cuda and W % 8 != 0:
+        # CUDA's attention needs heads that start at multiples of 16 bytes, which a gate's columns may prevent.
+        q, k, v = q.contiguous(), k.contiguous(), v.contiguous()
+    dtype = torch.float32 if self.needs_upcast(z, dims) else z.dtype
+    return [q.to(dtype), k.to(dtype), v.to(dtype), gate]
+
+
+def block_forward(
+    self,
+    h_BSD: Tensor,
+    weights: Tensor,
+    small: Tensor,
+    flat_adapter: Tensor,
+    block_plan: Tensor,
+    factors: Tensor,
+    layout: Tensor,
+    cos: Tensor,
+    sin: Tensor,
+    query_scale: Tensor,
+    spans: Tensor,
+    gradients: Tensor,
+    states: Optional[List[Tensor]] = None,
+) -> List[Tensor]:
+    dims, plan = self.to_ints(layout), self.to_ints(block_plan)
+    B, S, D = h_BSD.size()
+    adapter = flat_adapter.to(weights.dtype)
+    x_ND = self.block_norm(h_BSD, self.block_part(small, plan, PRE_NORM), factors).view(-1, D).to(weights.dtype)
+    z, in_low = self.block_project(x_ND, weights, adapter, plan, False, factors, dims)
+    own = self.block_part(small, plan, CORE_PARAMETERS)
+    positions, nothing = [cos, sin, query_scale], torch.empty([0], device=z.device)
+    z = z.view(B, S, -1)
+    new_states: List[Tensor] = []
+    if int(gradients) != NO_GRADIENTS and self.keeps_graph(z, spans, plan):
+        graph = self.core_with_graph(z, own, int(gradients) == ALL_GRADIENTS, positions, spans, plan, factors, dims)
+        u = graph[0].detach()
+    else:
+        u, new_states = self.core(z, own, positions, spans, states, plan, factors, dims)
+        graph = [nothing, z, torch.empty_like(nothing)]
+    y, out_low = self.block_project(u, weights, adapter, plan, True, factors, dims)
+    post_norm = self.block_part(small, plan, POST_NORM)
+    branch = self.block_norm(y, post_norm, factors).view(B, S, D)
+    out = torch.add(h_BSD, branch, alpha=float(factors[RESIDUAL_MULTIPLIER]))
+    saved_y = y if post_norm.numel() != 0 else torch.empty_like(nothing)
+    return [out, saved_y, in_low, out_low] + graph + new_states
+
+
+def block_backward(
+    self,
+    h_BSD: Tensor,
+    weights: Tensor,
+    small: Tensor,
+    flat_adapter: Tensor,
+    block_plan: Tensor,
+    factors: Tensor,
+    layout: Tensor,
+    cos: Tensor,
+    sin: Tensor,
+    query_scale: Tensor,
+    spans: Tensor,
+    dout_BSD: Tensor,
+    weight_grads: Tensor,
+    small_grads: Tensor,
+    adapter_grads: Tensor,
+    accumulate: Tensor,
+    saved: List[Tensor],
+) -> Tensor:
+    dims, plan = self.to_ints(layout), self.to_ints(block_plan)
+    D = h_BSD.size(2)
+    adapter = flat_adapter.to(weights.dtype)
+    y, in_low, out_low, u, z, own = saved
+
+    dy = dout_BSD.view(-1, D)
+    post_norm = self.block_part(small, plan, POST_NORM)
+    if post_norm.numel() != 0 or float(factors[RESIDUAL_MULTIPLIER]) != 1.0:
+        dy = dy * float(factors[RESIDUAL_MULTIPLIER])
+    if post_norm.numel() != 0:
+        post_norm_grad, no_bypass = self.block_part(small_grads, plan, POST_NORM), torch.zeros([], device=dy.device)
+        dy = self.block_norm_backward(dy, y, post_norm, post_norm_grad, no_bypass, accumulate, factors)
+
+    own_grad = self.block_part(small_grads, plan, CORE_PARAMETERS)
+    trains_own = own_grad.numel() != 0
+    if u.numel() == 0:
+        own = self.block_part(small, plan, CORE_PARAMETERS)
+        u, z, own = self.core_with_graph(z, own, trains_own, [cos, sin, query_scale], spans, plan, factors, dims)
+    du: List[Optional[Tensor]] = [
+        self.block_project_backward(
+            dy.to(z.dtype), u.detach(), out_low, weights, adapter, weight_grads, adapter_grads, plan, True, accumulate,
+            factors, dims
+        )
+    ]
+    core_grads = torch.autograd.grad([u], [z, own] if trains_own else [z], du)
+    dz = core_grads[0]
+    assert dz is not None
+    if trains_own:
+        self.store_grad(own_grad, core_grads[1], accumulate)
+
+    pre_norm, pre_norm_grad = self.block_part(small, plan, PRE_NORM), self.block_part(small_grads, plan, PRE_NORM)
+    x_ND = self.block_norm(h_BSD, pre_norm, factors).view(-1, D).to(z.dtype)
+    dx = self.block_project_backward(
+        dz.flatten(0, 1), x_ND, in_low, weights, adapter, weight_grads, adapter_grads, plan, False, accumulate, factors,
+        dims
+    )
+    dx_BSD = dx.float().view_as(h_BSD)
+    return self.block_norm_backward(dx_BSD, h_BSD, pre_norm, pre_norm_grad, dout_BSD, accumulate, factors)

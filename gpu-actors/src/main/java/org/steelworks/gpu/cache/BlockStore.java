@@ -162,7 +162,8 @@ public abstract class BlockStore implements KvStore {
     }
 
     boolean forgets(int layer) {
-        return spec.layerType(layer) != LayerType.FULL_ATTENTION;
+        // A layer that reads its keys has an empty state, which cannot be cut.
+        return spec.layerType(layer) != LayerType.FULL_ATTENTION || spec.readsKeys(layer);
     }
 
     DeviceTensor spans(int sequences, int rows, int tokens, TensorScope scope) {

@@ -35,6 +35,7 @@ public final class KernelLibrary implements AutoCloseable {
             "arithmetic.ts",
             "attention.ts",
             "block.ts",
+            "carried.ts",
             "cores.ts",
             "distill.ts",
             "embedding.ts",

@@ -1,27 +1,32 @@
 package org.steelworks.gpu.model;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.Block;
 import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ModuleRole;
 import org.steelworks.gpu.cache.KvStore;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.TensorScope;
 
 /**
- * A decoder layer that consists of two general blocks, with or without an adapter. Each block takes one kernel call
+ * A decoder layer that consists of general blocks, with or without an adapter. Each block takes one kernel call
  * forward and one backward. See {@code kernels/block.ts}.
  */
 final class BlockLayer implements Layer {
     private static final int MIXER = 0;
     private static final int MLP = 1;
+    private static final int LAYER_INPUT = 2;
 
     /** The position of the matmul vector among the arguments of both kernels. */
     private static final int MATRICES = 1;
@@ -40,6 +45,7 @@ final class BlockLayer implements Layer {
      * The positional inputs of a pass. Those that the model does not use are empty tensors.
      *
      * @param spans see {@link Spans}
+     * @param carried null until {@link #begin}
      */
     record Positions(
             DeviceTensor cos,
@@ -47,11 +53,12 @@ final class BlockLayer implements Layer {
             DeviceTensor slidingCos,
             DeviceTensor slidingSin,
             DeviceTensor queryScale,
-            DeviceTensor spans)
+            DeviceTensor spans,
+            @Nullable CarriedTensors carried)
             implements Layer.Positions {}
 
     /** A block's forward call. Its backward call begins with the same arguments. */
-    private record Call(List<DeviceTensor> arguments, List<DeviceTensor> results) {
+    private record Call(int block, List<DeviceTensor> arguments, DeviceTensor carried, List<DeviceTensor> results) {
         DeviceTensor out() {
             return results.get(0);
         }
@@ -61,28 +68,33 @@ final class BlockLayer implements Layer {
     private final WeightCast weightCast;
     private final Arithmetic arithmetic;
     private final ModelSpec spec;
-    private final DeviceTensor dims;
+    private final int firstTrainedSection;
+    private final List<DeviceTensor> layouts = new ArrayList<>();
+    private final LayerInputs layerInputs;
     private final DeviceTensor factors;
     private final DeviceTensor nothing;
     private final JoinedAdapters joinedAdapters;
     private final Map<Gradients, DeviceTensor> gradientCodes = new EnumMap<>(Gradients.class);
 
-    /** The plans of both blocks of each layer. */
+    /** The plans of the blocks of each layer. */
     private final List<List<DeviceTensor>> plans = new ArrayList<>();
 
-    /** @param constants owns the created tensors */
+    /**
+     * @param dims the result of {@link KernelLayout#dims}
+     * @param constants owns the created tensors
+     */
     BlockLayer(
             KernelLibrary library,
             WeightCast weightCast,
             ParameterTable table,
             Arithmetic arithmetic,
-            DeviceTensor dims,
+            long[] dims,
             TensorScope constants) {
         this.library = library;
         this.weightCast = weightCast;
         this.arithmetic = arithmetic;
         this.spec = table.spec();
-        this.dims = dims;
+        this.firstTrainedSection = table.vectors().get(0).section();
         this.factors = constants.own(library.memory().doubles(BlockPlan.factors(spec, weightCast.isMixedPrecision())));
         this.nothing = constants.own(library.memory().zeros(0));
         this.joinedAdapters = new JoinedAdapters(library, weightCast);
@@ -90,12 +102,41 @@ final class BlockLayer implements Layer {
             gradientCodes.put(gradients, constants.own(library.memory().integers(gradients.ordinal())));
         }
         for (int layer = 0; layer < spec.layers(); layer++) {
-            List<DeviceTensor> both = new ArrayList<>();
+            layouts.add(constants.own(library.memory().integers(KernelLayout.ofLayer(dims, spec, layer))));
+            List<DeviceTensor> blocks = new ArrayList<>();
             for (Block block : Block.of(spec, layer)) {
-                both.add(constants.own(library.memory().integers(BlockPlan.of(table, layer, block))));
+                blocks.add(constants.own(library.memory().integers(BlockPlan.of(table, layer, block))));
             }
-            plans.add(both);
+            plans.add(blocks);
         }
+        this.layerInputs = new LayerInputs(library, weightCast, factors, layouts);
+    }
+
+    /** See {@link Network#begin}. */
+    Positions begin(
+            Positions inputs, DeviceTensor ids, DeviceTensor embedded, DeviceVectors weights, TensorScope scope) {
+        CarriedTensors carried = new CarriedTensors(library, ids, scope);
+        if (spec.blocks().layerInputs() != null) {
+            layerInputs.carryContext(embedded, weights, carried);
+        }
+        return new Positions(
+                inputs.cos, inputs.sin, inputs.slidingCos, inputs.slidingSin, inputs.queryScale, inputs.spans, carried);
+    }
+
+    /** See {@link Network#carriedBackward}. */
+    void contextBackward(
+            Positions inputs,
+            DeviceTensor embedded,
+            DeviceTensor gradient,
+            DeviceVectors weights,
+            GradientTarget target) {
+        layerInputs.contextBackward(
+                embedded,
+                gradient,
+                weights,
+                Objects.requireNonNull(inputs.carried),
+                target.gradBuffers(),
+                target.accumulate());
     }
 
     /** Frees what decoding steps have derived from the weights. Call it before they change. */
@@ -123,14 +164,7 @@ final class BlockLayer implements Layer {
             if (cached.stacked()) {
                 return pass.step(input, cached);
             }
-            pass.spans = cached.pastPositions();
-            Call mixer = pass.forward(MIXER, input, cached.caches().apply(section - 1));
-            List<DeviceTensor> states = mixer.results.subList(FIRST_STATE, mixer.results.size());
-            cached.replace()
-                    .accept(
-                            section - 1,
-                            states.stream().map(pass.scope::release).toList());
-            return pass.finishWithoutGrad(mixer);
+            return pass.continueStates(input, cached);
         }
     }
 
@@ -140,9 +174,13 @@ final class BlockLayer implements Layer {
         Pass pass = new Pass(
                 weights, section, (Positions) positions, weights.isAdapter() ? Gradients.INPUT : Gradients.ALL);
         try {
-            Call mixer = pass.forward(MIXER, pass.scope.own(input), List.of());
-            Call mlp = pass.forward(MLP, mixer.out(), List.of());
-            DeviceTensor out = pass.scope.release(mlp.out());
+            Deque<Call> calls = new ArrayDeque<>();
+            DeviceTensor h = pass.scope.own(input);
+            for (int block = MIXER; block < plans.get(section - 1).size(); block++) {
+                calls.push(pass.forward(block, h, List.of()));
+                h = calls.element().out();
+            }
+            DeviceTensor out = pass.output(h);
             pass.releaseMatrices();
             return new SavedActivations() {
                 @Override
@@ -152,9 +190,7 @@ final class BlockLayer implements Layer {
 
                 @Override
                 public DeviceTensor backward(DeviceTensor gradOutput, DeviceVectors gradients, boolean accumulate) {
-                    try (DeviceTensor between = pass.backward(mlp, gradOutput, gradients, accumulate)) {
-                        return pass.backward(mixer, between, gradients, accumulate);
-                    }
+                    return pass.backward(calls, gradOutput, gradients, accumulate);
                 }
 
                 @Override
@@ -173,7 +209,9 @@ final class BlockLayer implements Layer {
         private final TensorScope scope = new TensorScope();
         private final DeviceVectors weights;
         private final int section;
+        private final int layer;
         private final Positions positions;
+        private final CarriedTensors carried;
         private final TensorScope matrices = new TensorScope();
         private final Gradients needed;
         private DeviceTensor spans;
@@ -186,7 +224,9 @@ final class BlockLayer implements Layer {
             this.needed = needed;
             this.weights = weights;
             this.section = section;
+            this.layer = section - 1;
             this.positions = positions;
+            this.carried = Objects.requireNonNull(positions.carried, "the pass has not begun");
             this.spans = positions.spans;
         }
 
@@ -205,7 +245,6 @@ final class BlockLayer implements Layer {
 
         /** The arguments with which every kernel of a block begins. The last one is the spans. */
         private List<DeviceTensor> arguments(int block, DeviceTensor h) {
-            int layer = section - 1;
             boolean rotates = spec.ropeOf(layer).isPresent();
             boolean sliding = spec.layerType(layer) == LayerType.SLIDING_ATTENTION;
             JoinedAdapters.Layout lora =
@@ -220,7 +259,7 @@ final class BlockLayer implements Layer {
                     lora.adapter(),
                     lora.plan(),
                     factors,
-                    dims,
+                    layouts.get(layer),
                     rotates ? sliding ? positions.slidingCos : positions.cos : nothing,
                     rotates ? sliding ? positions.slidingSin : positions.sin : nothing,
                     positions.queryScale,
@@ -229,34 +268,124 @@ final class BlockLayer implements Layer {
 
         /** Runs the layer on one token of each row, whose states are stacked. The caller owns the output. */
         DeviceTensor step(DeviceTensor h, KvStore.Arguments cached) {
-            List<DeviceTensor> arguments = arguments(MIXER, h);
-            List<DeviceTensor> results = library.kernel("block_step")
-                    .callAllWithList(
-                            scope,
-                            cached.caches().apply(section - 1),
-                            arguments.subList(0, arguments.size() - 1).toArray(DeviceTensor[]::new));
-            cached.replace()
-                    .accept(
-                            section - 1,
-                            results.stream().skip(1).map(scope::release).toList());
-            return scope.release(forward(MLP, results.get(0), List.of()).out());
+            List<DeviceTensor> arguments = new ArrayList<>(arguments(MIXER, h));
+            arguments.set(arguments.size() - 1, carriedInput(MIXER));
+            List<DeviceTensor> results = handOn(
+                    MIXER,
+                    library.kernel("block_step")
+                            .callAllWithList(
+                                    scope,
+                                    cached.caches().apply(spec.keySource(layer)),
+                                    arguments.toArray(DeviceTensor[]::new)));
+            store(results.subList(1, results.size()), cached);
+            return finishWithoutGrad(results.get(0));
+        }
+
+        /** Runs the layer on tokens that continue cached sequences. The caller owns the output. */
+        DeviceTensor continueStates(DeviceTensor h, KvStore.Arguments cached) {
+            spans = cached.pastPositions();
+            List<DeviceTensor> past = spec.readsKeys(layer)
+                    ? carried.pastStates(keySection())
+                    : cached.caches().apply(layer);
+            if (spec.sharesKeys(layer)) {
+                carried.keepPastStates(section, past);
+            }
+            Call mixer = forward(MIXER, h, past);
+            store(mixer.results.subList(FIRST_STATE, mixer.results.size()), cached);
+            return finishWithoutGrad(mixer);
+        }
+
+        private void store(List<DeviceTensor> states, KvStore.Arguments cached) {
+            if (!spec.readsKeys(layer)) {
+                cached.replace()
+                        .accept(layer, states.stream().map(scope::release).toList());
+            }
         }
 
         Call forward(int block, DeviceTensor h, List<DeviceTensor> states) {
             List<DeviceTensor> arguments = arguments(block, h);
-            DeviceTensor[] all = Stream.concat(arguments.stream(), Stream.of(gradientCodes.get(needed)))
-                    .toArray(DeviceTensor[]::new);
-            return new Call(
-                    arguments, library.kernel("block_forward", arithmetic).callAllWithList(scope, states, all));
+            DeviceTensor input = carriedInput(block);
+            List<DeviceTensor> all = new ArrayList<>(arguments);
+            all.add(gradientCodes.get(needed));
+            if (arithmetic.batchesSpans()) {
+                all.add(input);
+            }
+            List<DeviceTensor> results = library.kernel("block_forward", arithmetic)
+                    .callAllWithList(scope, states, all.toArray(DeviceTensor[]::new));
+            return new Call(block, arguments, input, handOn(block, results));
         }
 
-        /** Frees what the mixer saved, and runs the MLP. The caller owns the layer's output. */
+        /** The section whose keys and values this layer attends to. */
+        private int keySection() {
+            return spec.keySource(layer) + 1;
+        }
+
+        private DeviceTensor carriedInput(int block) {
+            if (block == LAYER_INPUT) {
+                return scope.own(layerInputs.forward(section, weights, carried));
+            }
+            return block == MIXER && spec.readsKeys(layer) ? carried.get(keySection()) : nothing;
+        }
+
+        /** Carries the last result of a block that shares its keys and values, and returns the other results. */
+        private List<DeviceTensor> handOn(int block, List<DeviceTensor> results) {
+            if (block != MIXER || !spec.sharesKeys(layer)) {
+                return results;
+            }
+            carried.put(section, scope.release(results.get(results.size() - 1)));
+            return results.subList(0, results.size() - 1);
+        }
+
+        /** Frees what the mixer saved, and runs the other blocks. The caller owns the layer's output. */
         DeviceTensor finishWithoutGrad(Call mixer) {
             closeSaved(mixer);
-            return scope.release(forward(MLP, mixer.out(), List.of()).out());
+            return finishWithoutGrad(mixer.out());
         }
 
-        DeviceTensor backward(Call call, DeviceTensor gradOutput, DeviceVectors gradients, boolean accumulate) {
+        private DeviceTensor finishWithoutGrad(DeviceTensor mixed) {
+            DeviceTensor h = mixed;
+            for (int block = MLP; block < plans.get(layer).size(); block++) {
+                Call call = forward(block, h, List.of());
+                closeSaved(call);
+                h = call.out();
+            }
+            return output(h);
+        }
+
+        /** Returns the layer's output for that of its last block. The caller owns it. */
+        DeviceTensor output(DeviceTensor h) {
+            if (!spec.blocks().has(ModuleRole.LAYER_SCALAR)) {
+                return scope.release(h);
+            }
+            try (h) {
+                return library.kernel("times_layer_scalar").call(h, weights.fp32(section), nothing);
+            }
+        }
+
+        /** Runs the backward passes of the calls in their order. The caller owns the gradient of the layer's input. */
+        DeviceTensor backward(Deque<Call> calls, DeviceTensor gradOutput, DeviceVectors gradients, boolean accumulate) {
+            DeviceTensor gradient = gradOutput;
+            if (spec.blocks().has(ModuleRole.LAYER_SCALAR)) {
+                gradient = scope.own(library.kernel("times_layer_scalar")
+                        .call(
+                                gradOutput,
+                                weights.fp32(section),
+                                gradients.isAdapter() ? nothing : gradients.fp32(section)));
+            }
+            for (Call call : calls) {
+                DeviceTensor next = scope.own(backward(call, gradient, gradients, accumulate));
+                if (!gradient.equals(gradOutput)) {
+                    gradient.close();
+                }
+                gradient = next;
+            }
+            if (spec.sharesKeys(layer)) {
+                carried.free(section);
+            }
+            return scope.release(gradient);
+        }
+
+        private DeviceTensor backward(Call call, DeviceTensor gradOutput, DeviceVectors gradients, boolean accumulate) {
             List<DeviceTensor> arguments = new ArrayList<>(call.arguments);
             arguments.set(MATRICES, matmulWeights());
             arguments.addAll(List.of(
@@ -265,10 +394,27 @@ final class BlockLayer implements Layer {
                     gradients.isAdapter() ? nothing : gradients.fp32(section),
                     adapter(gradients),
                     library.gradientMode(accumulate)));
-            DeviceTensor gradInput = library.kernel("block_backward", arithmetic)
-                    .callWithList(call.results.subList(1, FIRST_STATE), arguments.toArray(DeviceTensor[]::new));
+            boolean trainsInput = call.block == LAYER_INPUT && !gradients.isAdapter();
+            DeviceTensor carriedGradient = trainsInput
+                    ? scope.own(library.kernel("zero_gradient").call(call.carried))
+                    : keyGradient(call.block);
+            if (arithmetic.batchesSpans()) {
+                arguments.add(carriedGradient);
+                arguments.add(call.block == MIXER && spec.sharesKeys(layer) ? carried.gradientSum(section) : nothing);
+            }
+            DeviceTensor gradInput = scope.own(library.kernel("block_backward", arithmetic)
+                    .callWithList(call.results.subList(1, FIRST_STATE), arguments.toArray(DeviceTensor[]::new)));
             closeSaved(call);
-            return gradInput;
+            if (trainsInput) {
+                layerInputs.backward(section, carriedGradient, carried, gradients, accumulate);
+            }
+            return scope.release(gradInput);
+        }
+
+        /** The sum for the gradient of the keys and values that a block reads, if their source has a backward pass. */
+        private DeviceTensor keyGradient(int block) {
+            boolean isNeeded = block == MIXER && spec.readsKeys(layer) && keySection() >= firstTrainedSection;
+            return isNeeded ? carried.gradientSum(keySection()) : nothing;
         }
 
         private void closeSaved(Call call) {

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.stream.Stream;
 import org.agrona.BufferUtil;
 import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.ParameterTable;
@@ -312,20 +313,30 @@ public final class DeviceVectors implements AutoCloseable {
         return base.vectors[base.table.vector(section, VectorKind.FP32).ordinal()];
     }
 
+    /** A layer's own embedding. */
+    DeviceTensor lookup(int section) {
+        return base.vectors[base.table.vector(section, VectorKind.LOOKUP).ordinal()];
+    }
+
+    /** Returns a parameter that is a vector of its own. */
+    DeviceTensor vectorOf(String name) {
+        return base.vectors[base.table.find(name).vector()];
+    }
+
     RowBlocks embedding() {
-        return base.blocks(0, VectorKind.FP32);
+        return base.blocks(base.table.vectorsOf(ParameterTable.EMBEDDING).stream());
     }
 
     /** The LM head matrix, which is the embedding matrix if they are tied. */
     RowBlocks lmHead() {
-        return table.spec().tied() ? embedding() : base.blocks(table.sections() - 1, VectorKind.MATMUL);
+        return table.spec().tied()
+                ? embedding()
+                : base.blocks(base.vectors(table.sections() - 1).stream()
+                        .filter(vector -> vector.kind() == VectorKind.MATMUL));
     }
 
-    private RowBlocks blocks(int section, VectorKind kind) {
-        return new RowBlocks(vectors(section).stream()
-                .filter(vector -> vector.kind() == kind)
-                .map(vector -> vectors[vector.ordinal()])
-                .toList());
+    private RowBlocks blocks(Stream<FlatVector> parts) {
+        return new RowBlocks(parts.map(vector -> vectors[vector.ordinal()]).toList());
     }
 
     DeviceTensor finalNormWeight() {

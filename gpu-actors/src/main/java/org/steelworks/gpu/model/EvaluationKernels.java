@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ModuleRole;
 import org.steelworks.gpu.cache.StatePool;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -54,8 +55,16 @@ public final class EvaluationKernels {
         // A window alone does not count, so that an earlier release's evaluation of Mistral keeps its fingerprint.
         if (model.needsGeneralBlock(1)) {
             kernels.addAll(BLOCK_KERNELS);
+            kernels.addAll(ofCarriedTensors(model));
         }
         return kernels;
+    }
+
+    /** What the forward pass adds for a layer's own input and its scalar. */
+    static List<String> ofCarriedTensors(ModelSpec model) {
+        return model.blocks().layerInputs() != null || model.blocks().has(ModuleRole.LAYER_SCALAR)
+                ? List.of("context_forward", "layer_input", "times_layer_scalar")
+                : List.of();
     }
 
     /** The items of an evaluation's fingerprint. Device thread only. */

@@ -7,6 +7,7 @@ import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.LayerPart;
 import org.steelworks.core.model.LoraAdapter;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.MlpKind;
@@ -14,6 +15,8 @@ import org.steelworks.core.spec.ModelSpec;
 
 /** Packs a model's dimensions for the kernels. {@code kernels/layout.ts} names their indices. */
 final class KernelLayout {
+    private static final int HEAD_SIZE = 9;
+
     private KernelLayout() {}
 
     /**
@@ -39,6 +42,20 @@ final class KernelLayout {
                 EnumSet.range(LayerPart.QKV, LayerPart.KEY_GAIN).stream().mapToLong(table::length);
         return LongStream.concat(LongStream.concat(sizes, parts), LongStream.of(arithmetic.readsCacheInPlace() ? 1 : 0))
                 .toArray();
+    }
+
+    /** Builds the general block's {@code layout} for one layer, from the result of {@link #dims}. */
+    static long[] ofLayer(long[] dims, ModelSpec spec, int layer) {
+        long[] values = LongStream.concat(
+                        LongStream.of(dims),
+                        LongStream.of(
+                                layer,
+                                spec.readsKeys(layer) ? 2 : spec.sharesKeys(layer) ? 1 : 0,
+                                spec.blocks().has(BlockSpec.Option.VALUE_NORM) ? 1 : 0,
+                                spec.blocks().paddingRow()))
+                .toArray();
+        values[HEAD_SIZE] = spec.attentionOf(layer).headSize();
+        return values;
     }
 
     /** The lengths of the parts of a layer's adapter, as {@code kernels/lora.ts} lists them. */

@@ -42,8 +42,8 @@ final class Network implements AutoCloseable {
         this.spec = table.spec();
         this.library = library;
         this.memory = library.memory();
-        this.dims = constants.own(
-                memory.integers(KernelLayout.dims(table.base(), library.upcastsMatmuls(table), arithmetic)));
+        long[] layout = KernelLayout.dims(table.base(), library.upcastsMatmuls(table), arithmetic);
+        this.dims = constants.own(memory.integers(layout));
         DeviceTensor eps = constants.own(memory.doubles(spec.rmsNormEps()));
         WeightCast weightCast = new WeightCast(library, precision);
         this.positions = new PositionInputs(library, spec);
@@ -52,7 +52,7 @@ final class Network implements AutoCloseable {
                 ? new LoraLayer(library, weightCast, table, dims, eps, constants)
                 : null;
         this.blockLayer = spec.needsGeneralBlock(spec.maxPositions())
-                ? new BlockLayer(library, weightCast, table, arithmetic, dims, constants)
+                ? new BlockLayer(library, weightCast, table, arithmetic, layout, constants)
                 : null;
         this.head = new Head(
                 library,
@@ -204,6 +204,33 @@ final class Network implements AutoCloseable {
         return h;
     }
 
+    /**
+     * Begins a pass. Returns the inputs that its layers take, with the tensors that section 0 carries to them.
+     *
+     * @param scope owns all tensors that the pass carries
+     */
+    Layer.Positions begin(
+            Layer.Positions inputs, DeviceTensor ids, DeviceTensor embedded, DeviceVectors weights, TensorScope scope) {
+        return inputs instanceof BlockLayer.Positions general
+                ? blockLayer.begin(general, ids, embedded, weights, scope)
+                : inputs;
+    }
+
+    /** Adds what the layers have read from section 0 to the gradient of the embedded tokens. */
+    void carriedBackward(
+            Layer.Positions inputs,
+            DeviceTensor ids,
+            DeviceTensor gradient,
+            DeviceVectors weights,
+            GradientTarget target) {
+        if (spec.blocks().layerInputs() != null) {
+            try (TensorScope scope = new TensorScope()) {
+                blockLayer.contextBackward(
+                        (BlockLayer.Positions) inputs, embed(ids, weights, scope), gradient, weights, target);
+            }
+        }
+    }
+
     /** Applies the embedding's multiplier in place, to the embedded tokens or to their gradient. */
     private void scaleEmbedded(DeviceTensor rows) {
         double multiplier = spec.blocks().multipliers().embedding();
@@ -251,13 +278,16 @@ final class Network implements AutoCloseable {
             DeviceVectors weights,
             TensorScope scope,
             Cancellation cancellation) {
-        DeviceTensor h = embed(ids(batch, scope), weights, scope);
-        for (int section = 1; section <= spec.layers(); section++) {
-            cancellation.check("layer " + (section - 1));
-            DeviceTensor next =
-                    scope.own(layer(weights, positionInfo).forwardNoGrad(weights, section, h, positionInfo));
-            h.close();
-            h = next;
+        DeviceTensor ids = ids(batch, scope);
+        DeviceTensor h = embed(ids, weights, scope);
+        try (TensorScope carried = new TensorScope()) {
+            Layer.Positions inputs = begin(positionInfo, ids, h, weights, carried);
+            for (int section = 1; section <= spec.layers(); section++) {
+                cancellation.check("layer " + (section - 1));
+                DeviceTensor next = scope.own(layer(weights, inputs).forwardNoGrad(weights, section, h, inputs));
+                h.close();
+                h = next;
+            }
         }
         return h;
     }

@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.steelworks.core.spec.BlockSpec;
+import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RopeSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
@@ -27,8 +28,9 @@ final class PositionInputs {
         RopeSpec slidingRope = spec.blocks().slidingRope();
         this.library = library;
         this.queryScale = spec.blocks().queryScale();
-        this.rotary = new RotaryTable(library, spec, spec.rope());
-        this.slidingRotary = slidingRope == null ? null : new RotaryTable(library, spec, slidingRope);
+        this.rotary = new RotaryTable(library, spec, spec.rope(), LayerType.FULL_ATTENTION);
+        this.slidingRotary =
+                slidingRope == null ? null : new RotaryTable(library, spec, slidingRope, LayerType.SLIDING_ATTENTION);
     }
 
     /** For rows that all have the positions {@code [from, to)}. */
@@ -62,7 +64,8 @@ final class PositionInputs {
                 slidingRotary == null ? cos : scope.own(slidingRotary.cosAt(rows, ids)),
                 slidingRotary == null ? sin : scope.own(slidingRotary.sinAt(rows, ids)),
                 scope.own(queryScales(rows, ids)),
-                integers(segments.length == 0 ? segments : Spans.ofSegments(segments, rows, ids.length / rows), scope));
+                integers(segments.length == 0 ? segments : Spans.ofSegments(segments, rows, ids.length / rows), scope),
+                null);
     }
 
     private DeviceTensor queryScales(int rows, int... ids) {

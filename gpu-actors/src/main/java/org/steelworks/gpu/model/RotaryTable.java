@@ -2,6 +2,7 @@ package org.steelworks.gpu.model;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RopeSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
@@ -29,10 +30,11 @@ final class RotaryTable {
     private ByteBuffer sin = AlignedBuffers.allocate(0);
     private int cachedPositions;
 
-    RotaryTable(KernelLibrary library, ModelSpec spec, RopeSpec rope) {
+    RotaryTable(KernelLibrary library, ModelSpec spec, RopeSpec rope, LayerType type) {
+        int headSize = spec.attentionOf(type).headSize();
         this.library = library;
-        this.width = rope.rotarySize(spec.attention().headSize());
-        this.frequencies = RotaryFrequencies.of(rope, spec.attention().headSize());
+        this.width = rope.rotarySize(headSize);
+        this.frequencies = RotaryFrequencies.of(rope, headSize);
         this.attentionFactor = (float) rope.attentionFactor();
         this.maxPositionsKey = spec.maxPositionsKey();
         this.maxPositions = spec.maxPositions();

@@ -430,11 +430,13 @@ public final class SteelDecoder implements AutoCloseable {
             network.head.cacheLmHead(weights);
         }
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor h = network.embed(network.ids(batch, scope), weights, scope);
+            DeviceTensor tokens = network.ids(batch, scope);
+            DeviceTensor h = network.embed(tokens, weights, scope);
+            Layer.Positions inputs = network.begin(positionInfo, tokens, h, weights, scope);
             for (int section = 1; section <= network.spec.layers(); section++) {
                 cancellation.check("layer " + (section - 1));
-                DeviceTensor next = scope.own(network.layer(weights, positionInfo)
-                        .forwardWithCache(weights, section, h, positionInfo, cached));
+                DeviceTensor next =
+                        scope.own(network.layer(weights, inputs).forwardWithCache(weights, section, h, inputs, cached));
                 h.close();
                 h = next;
             }

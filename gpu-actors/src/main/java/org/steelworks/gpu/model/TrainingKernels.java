@@ -47,6 +47,10 @@ public final class TrainingKernels {
         if (model.needsGeneralBlock(positions)) {
             kernels.addAll(EvaluationKernels.BLOCK_KERNELS);
             kernels.addAll(List.of("block_backward", "mask_padding_row"));
+            kernels.addAll(EvaluationKernels.ofCarriedTensors(model));
+            if (model.blocks().layerInputs() != null) {
+                kernels.addAll(List.of("context_backward", "layer_input_backward"));
+            }
         }
         kernels.addAll(
                 DecoderLayer.dense(model)

@@ -110,9 +110,12 @@ final class TrainingPass implements AutoCloseable {
         });
     }
 
-    private <L> L run(MicroBatch batch, Layer.Positions positions, SectionListener listener, HeadStep<L> headStep) {
+    private <L> L run(MicroBatch batch, Layer.Positions given, SectionListener listener, HeadStep<L> headStep) {
         DeviceTensor ids = network.ids(batch, scope);
-        DeviceTensor h = forward(ids, positions, listener);
+        loadSection(0, listener);
+        DeviceTensor embedded = network.embed(ids, weights, scope);
+        Layer.Positions positions = network.begin(given, ids, embedded, weights, scope);
+        DeviceTensor h = forward(embedded, positions, listener);
         loadSection(network.spec.layers() + 1, listener);
         HeadResult<L> headResult = headStep.apply(h, network.targets(batch, scope));
         DeviceTensor gradient = scope.own(headResult.gradient());
@@ -121,6 +124,7 @@ final class TrainingPass implements AutoCloseable {
         gradient = backward(gradient, positions, listener);
         cancellation.check("gradient of the embedding");
         if (network.firstTrainedSection() == 0) {
+            network.carriedBackward(positions, ids, gradient, weights, gradientTarget);
             boolean tiedEmbeddings = network.spec.tied();
             network.embedBackward(
                     ids, gradient, gradientTarget.gradBuffers(), gradientTarget.accumulate() || tiedEmbeddings);
@@ -129,9 +133,8 @@ final class TrainingPass implements AutoCloseable {
         return headResult.loss();
     }
 
-    private DeviceTensor forward(DeviceTensor ids, Layer.Positions positions, SectionListener listener) {
-        loadSection(0, listener);
-        DeviceTensor h = network.embed(ids, weights, scope);
+    private DeviceTensor forward(DeviceTensor embedded, Layer.Positions positions, SectionListener listener) {
+        DeviceTensor h = embedded;
         for (int section = 1; section <= network.spec.layers(); section++) {
             cancellation.check("layer " + (section - 1));
             loadSection(section, listener);

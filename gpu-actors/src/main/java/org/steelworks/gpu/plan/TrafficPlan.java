@@ -16,7 +16,6 @@ import org.steelworks.core.generation.RankPlan;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.model.ParameterTable;
-import org.steelworks.core.model.VectorKind;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
@@ -55,7 +54,8 @@ public record TrafficPlan(long reduceBytes, long broadcastBytes, long totalBytes
             long fp32Bytes = (long) bucket.length() * FP32;
             long gradientBytes =
                     (long) bucket.length() * train.reduceDtype().dtype().bytes();
-            boolean isBf16 = mixed && table.vectors().get(bucket.vector()).kind().hasMatrixType();
+            boolean isBf16 =
+                    mixed && table.vectors().get(bucket.vector()).kind().hasMatrixType();
             exchange.primaryInputs(b)
                     .forEach(root -> addTransfer(reduceBytes, machines, root.from(), primary, gradientBytes));
             exchange.reducedGradientReceivers(primary, b)

@@ -7,7 +7,6 @@ import org.steelworks.core.family.GgufMapping.Feature;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.core.spec.ModuleRole;
 
 /** The text model of Gemma 3. It has norms before and after each block, and most of its layers have a window. */
 final class Gemma3Family extends BlockFamily {

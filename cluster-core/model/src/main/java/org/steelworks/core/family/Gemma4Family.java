@@ -95,7 +95,9 @@ final class Gemma4Family extends BlockFamily {
             Integer size = overrides.getOrDefault(layer, usual);
             if (!sizes.computeIfAbsent(types.get(layer), type -> size).equals(size)) {
                 throw keys.invalid(
-                        PER_LAYER, "set", "all layers of type " + types.get(layer).key() + " need one " + HEAD_SIZE);
+                        PER_LAYER,
+                        "set",
+                        "all layers of type " + types.get(layer).key() + " need one " + HEAD_SIZE);
             }
         }
         return sizes;
@@ -158,7 +160,8 @@ final class Gemma4Family extends BlockFamily {
         int vocabSize = keys.positiveInteger("vocab_size", 0);
         int rows = keys.positiveInteger(INPUT_ROWS, 0);
         if (rows < vocabSize) {
-            throw keys.invalid(INPUT_ROWS, "each token needs a row, so at least vocab_size " + vocabSize + " is expected");
+            throw keys.invalid(
+                    INPUT_ROWS, "each token needs a row, so at least vocab_size " + vocabSize + " is expected");
         }
         return new BlockSpec.LayerInputs(keys.integer(INPUT_SIZE, 0), rows - vocabSize);
     }

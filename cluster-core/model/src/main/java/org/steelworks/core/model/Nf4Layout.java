@@ -49,8 +49,8 @@ public record Nf4Layout(FlatVector vector, List<Range> ranges, DType keptType) {
                 blocks += range.blocks();
                 kept += quantized ? 0 : range.length;
             }
-            layouts.add(new Nf4Layout(
-                    vector, List.copyOf(ranges), vector.kind().hasMatrixType() ? matrixType : DType.F32));
+            layouts.add(
+                    new Nf4Layout(vector, List.copyOf(ranges), vector.kind().hasMatrixType() ? matrixType : DType.F32));
         }
         return layouts;
     }

@@ -1,13 +1,13 @@
 package org.steelworks.core.model;
 
-import org.steelworks.core.spec.BlockSpec;
-import java.util.Objects;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.steelworks.core.spec.Block;
+import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.MlpKind;
@@ -122,8 +122,10 @@ public final class ParameterTable {
 
     /** Returns the vectors that hold a parameter. Only a large embedding or head has several. */
     public List<FlatVector> vectorsOf(String name) {
+        Parameter parameter = byName.get(name);
         return pieces.stream()
-                .filter(piece -> piece.parameter().name().equals(name))
+                .dropWhile(piece -> !piece.parameter().equals(parameter))
+                .takeWhile(piece -> piece.parameter().equals(parameter))
                 .map(piece -> vectors.get(piece.vector()))
                 .toList();
     }
@@ -197,11 +199,7 @@ public final class ParameterTable {
 
     private void addEmbedding() {
         SectionBuilder section = new SectionBuilder(0);
-        section.add(
-                VectorKind.FP32,
-                EMBEDDING,
-                Shape.of(spec.vocabSize(), spec.hiddenSize()),
-                embeddingInit());
+        section.add(VectorKind.FP32, EMBEDDING, Shape.of(spec.vocabSize(), spec.hiddenSize()), embeddingInit());
         section.close();
         BlockSpec.LayerInputs inputs = spec.blocks().layerInputs();
         if (inputs != null) {

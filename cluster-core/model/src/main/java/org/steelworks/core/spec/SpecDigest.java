@@ -201,10 +201,14 @@ public final class SpecDigest {
             out.put("full_head_size", b.fullHeadSize());
         }
         if (b.sharedKeys() != null) {
-            out.putArray("shared_keys").add(b.sharedKeys().layers()).add(b.sharedKeys().widensMlp());
+            out.putArray("shared_keys")
+                    .add(b.sharedKeys().layers())
+                    .add(b.sharedKeys().widensMlp());
         }
         if (b.layerInputs() != null) {
-            out.putArray("layer_inputs").add(b.layerInputs().size()).add(b.layerInputs().spareRows());
+            out.putArray("layer_inputs")
+                    .add(b.layerInputs().size())
+                    .add(b.layerInputs().spareRows());
         }
         if (b.logitCap() != 0) {
             out.put("logit_cap", exactDecimal(b.logitCap()));
