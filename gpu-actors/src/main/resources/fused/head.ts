@@ -31,6 +31,11 @@ def unscaled_logits(self, x_CD: Tensor, weights: List[Tensor]) -> Tensor:
     return blocks[0] if len(blocks) == 1 else torch.cat(blocks, dim=1)
 
 
+# See capped.ts.
+def capped_unscaled_logits(self, x_CD: Tensor, weights: List[Tensor]) -> Tensor:
+    return self.with_cap(self.unscaled_logits(x_CD, weights[0:-1]), weights, 1.0)
+
+
 # Returns the targets' negative log-likelihoods [C, 1], given the results of softmax_sums.
 def target_losses(self, logits: Tensor, targets_C1: Tensor, peak: Tensor, log_sum: Tensor, scale: float) -> Tensor:
     return (peak - logits.gather(1, targets_C1).float() * scale) + log_sum

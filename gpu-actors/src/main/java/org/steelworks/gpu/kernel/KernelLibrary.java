@@ -35,6 +35,7 @@ public final class KernelLibrary implements AutoCloseable {
             "arithmetic.ts",
             "attention.ts",
             "block.ts",
+            "capped.ts",
             "carried.ts",
             "cores.ts",
             "distill.ts",
@@ -61,6 +62,24 @@ public final class KernelLibrary implements AutoCloseable {
 
     /** The kernels that call these functions. */
     private static final List<String> UNBATCHED_KERNELS = List.of("block_forward", "block_backward");
+
+    /** The prefix of a head's kernel for a model with a cap on its logits. See {@code kernels/capped.ts}. */
+    public static final String CAPPED = "capped_";
+
+    private static final List<String> KERNELS_WITH_LOGITS = List.of(
+            "fused_head_chunk",
+            "fused_head_loss",
+            "fused_head_seen",
+            "fused_head_weighted",
+            "head_alternatives",
+            "head_chunk",
+            "head_distill",
+            "head_distill_ends",
+            "head_log_probs",
+            "head_logits",
+            "head_loss",
+            "head_seen",
+            "head_weighted");
 
     /** The TorchScript files of the resource folder {@code fused}. */
     static final List<String> FUSED_FILES =
@@ -199,19 +218,20 @@ public final class KernelLibrary implements AutoCloseable {
 
     /** The kernel resources. */
     public static KernelSource kernelSource() {
-        return withUnbatched(KernelSource.of(stockFiles()));
+        return withVariants(KernelSource.of(stockFiles()));
     }
 
     /** The kernel resources with those of the fused set. */
     public static KernelSource fusedKernelSource() {
         Map<String, String> files = stockFiles();
         FUSED_FILES.forEach(file -> files.put("fused/" + file, read("fused/" + file)));
-        return withUnbatched(KernelSource.of(files)).replacing("fused/block.ts", read("fused/block.ts"));
+        return withVariants(KernelSource.of(files)).replacing("fused/block.ts", read("fused/block.ts"));
     }
 
-    private static KernelSource withUnbatched(KernelSource source) {
+    private static KernelSource withVariants(KernelSource source) {
         KernelSource unbatched = source.replacing(UNBATCHED_FILE, read("kernels/" + UNBATCHED_FILE));
-        return source.withVariant(UNBATCHED_PREFIX, unbatched, UNBATCHED_KERNELS);
+        return source.withVariant(UNBATCHED_PREFIX, unbatched, UNBATCHED_KERNELS)
+                .withRedirectedCopies(CAPPED, KERNELS_WITH_LOGITS);
     }
 
     /** The CUDA resources of the fused set. */
@@ -254,7 +274,9 @@ public final class KernelLibrary implements AutoCloseable {
 
     /** Returns the name of the method that computes a kernel in the fused set. */
     static String fusedName(String name) {
-        return FUSED_NAMES.getOrDefault(name, name);
+        return name.startsWith(CAPPED)
+                ? CAPPED + fusedName(name.substring(CAPPED.length()))
+                : FUSED_NAMES.getOrDefault(name, name);
     }
 
     /** The source of the fused kernels, or empty if this library has the stock kernels. */

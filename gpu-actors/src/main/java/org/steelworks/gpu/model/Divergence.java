@@ -3,6 +3,7 @@ package org.steelworks.gpu.model;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 import org.steelworks.core.spec.DistillSpec;
@@ -87,9 +88,16 @@ public final class Divergence implements AutoCloseable {
      * @param lossScale the upstream gradient of the loss sum
      * @param owner owns the tensors that the chunks need
      */
-    Head.ChunkLoss chunkLoss(double lossScale, TensorScope owner) {
-        List<DeviceTensor> teacherBlocks =
-                teacherHead.lmHead(teacherWeights, owner).blocks();
+    Head.ChunkLoss chunkLoss(Head studentHead, double lossScale, TensorScope owner) {
+        boolean isCapped = studentHead.isCapped() || teacherHead.isCapped();
+        DeviceTensor noCap = owner.own(library.memory().doubles(0));
+        // If only one model has a cap, the kernel takes a cap of 0 for the other.
+        BiFunction<Head, RowBlocks, RowBlocks> complete =
+                (head, matrix) -> isCapped && !head.isCapped() ? matrix.with(noCap) : matrix;
+        List<DeviceTensor> teacherBlocks = complete.apply(teacherHead, teacherHead.lmHead(teacherWeights, owner))
+                .blocks();
+        String kernel = (isCapped ? KernelLibrary.CAPPED : "")
+                + (move.isPresent() ? TrainingKernels.MOVED_ENDS : "head_distill");
         DoubleStream ends = move.stream()
                 .flatMap(tokens -> Stream.concat(Stream.of(tokens.to()), tokens.from().stream()))
                 .mapToDouble(id -> id);
@@ -99,8 +107,9 @@ public final class Divergence implements AutoCloseable {
                 library.memory().doubles(DoubleStream.concat(scalars, ends).toArray()));
         return (student, rows) -> {
             List<DeviceTensor> matrices = new ArrayList<>(teacherBlocks);
-            matrices.addAll(student.lmHead().remainingBlocksWith(student.lmHeadGradient()));
-            library.kernel(move.isPresent() ? TrainingKernels.MOVED_ENDS : "head_distill")
+            matrices.addAll(complete.apply(studentHead, student.lmHead())
+                    .remainingBlocksWith(complete.apply(studentHead, student.lmHeadGradient())));
+            library.kernel(kernel)
                     .callWithList(
                             matrices,
                             student.input(),

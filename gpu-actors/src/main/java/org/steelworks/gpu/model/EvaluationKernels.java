@@ -57,6 +57,9 @@ public final class EvaluationKernels {
             kernels.addAll(BLOCK_KERNELS);
             kernels.addAll(ofCarriedTensors(model));
         }
+        if (model.blocks().logitCap() != 0) {
+            kernels.add(KernelLibrary.CAPPED + "head_logits");
+        }
         return kernels;
     }
 

@@ -76,6 +76,7 @@ final class Head {
     private final int chunkRows;
     private final float gainOffset;
     private final double logitDivisor;
+    private final double logitCap;
 
     private record CachedLmHead(DeviceVectors weights, RowBlocks lmHead, TensorScope scope) {}
 
@@ -100,6 +101,21 @@ final class Head {
         this.chunkRows = chunkRows;
         this.gainOffset = spec.blocks().gainOffset();
         this.logitDivisor = spec.blocks().multipliers().logitDivisor();
+        this.logitCap = spec.blocks().logitCap();
+    }
+
+    boolean isCapped() {
+        return logitCap != 0;
+    }
+
+    /** Returns a kernel that computes logits. */
+    private Kernel kernel(String name) {
+        return library.kernel(isCapped() ? KernelLibrary.CAPPED + name : name);
+    }
+
+    /** Adds the cap to a matrix, if there is one. A temperature that has divided the head's input divides it too. */
+    private RowBlocks withCap(RowBlocks matrix, double temperature, TensorScope scope) {
+        return isCapped() ? matrix.with(scope.own(memory.doubles(logitCap / temperature))) : matrix;
     }
 
     /** Converts a tied LM head to bf16 once and caches it until {@link #dropCachedLmHead}. */
@@ -110,7 +126,7 @@ final class Head {
         dropCachedLmHead();
         TensorScope scope = new TensorScope();
         try {
-            cached = new CachedLmHead(weights.base(), lmHead(weights, scope), scope);
+            cached = new CachedLmHead(weights.base(), matrix(weights, scope), scope);
         } catch (RuntimeException e) {
             scope.close();
             throw e;
@@ -128,8 +144,12 @@ final class Head {
         return cached != null && cached.weights == weights.base();
     }
 
-    /** Returns the LM head matrix prepared for matmuls. {@code scope} owns it unless it is cached. */
+    /** Returns the LM head as the kernels take it. {@code scope} owns it unless it is cached. */
     RowBlocks lmHead(DeviceVectors weights, TensorScope scope) {
+        return withCap(matrix(weights, scope), 1, scope);
+    }
+
+    private RowBlocks matrix(DeviceVectors weights, TensorScope scope) {
         if (isCached(weights)) {
             return cached.lmHead;
         }
@@ -146,7 +166,7 @@ final class Head {
     private GradBuffers gradBuffers(DeviceVectors modelGradients, RowBlocks lmHead, TensorScope scope) {
         return modelGradients.isAdapter()
                 ? emptyGradients(lmHead, scope)
-                : new GradBuffers(modelGradients.lmHead(), modelGradients.finalNormWeight());
+                : new GradBuffers(withCap(modelGradients.lmHead(), 1, scope), modelGradients.finalNormWeight());
     }
 
     private GradBuffers emptyGradients(RowBlocks lmHead, TensorScope scope) {
@@ -186,7 +206,7 @@ final class Head {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor sum = scope.own(library.kernel("zero_sum").call(pass.h));
             DeviceTensor lossParameters = scope.own(lossParameters(pass.loss, lossScale));
-            Kernel chunkKernel = library.kernel("head_chunk");
+            Kernel chunkKernel = kernel("head_chunk");
             ChunkLoss crossEntropy = (operands, rows) -> chunkKernel
                     .callWithList(
                             operands.lmHead.remainingBlocksWith(operands.lmHeadGradient),
@@ -314,7 +334,7 @@ final class Head {
             List<DeviceTensor> normed = norm.callAll(scope, pass.h, gain(pass.weights, logitDivisor, scope), eps);
             DeviceTensor normedHidden = normed.get(0);
             divide(normedHidden, objective.temperature());
-            RowBlocks lmHead = lmHead(pass.weights, scope);
+            RowBlocks lmHead = withCap(matrix(pass.weights, scope), objective.temperature(), scope);
             boolean needsEntropy = objective.needsEntropy();
             TokenObjective.LossGradients objectiveResult =
                     objective.evaluate(tokenScores(pass, batch, normedHidden, lmHead, needsEntropy));
@@ -327,7 +347,7 @@ final class Head {
             }
             DeviceTensor tokenWeights = scope.own(library.toDevice(weights.flip(), DType.F32, pass.positions(), 2));
             GradBuffers gradBuffers = gradBuffers(target, lmHead, scope);
-            Kernel chunkKernel = library.kernel("head_weighted");
+            Kernel chunkKernel = kernel("head_weighted");
             forEachChunk(
                     new Chunks(pass.positions(), pass.loss.ignoreIndex(), accumulate, needsEntropy),
                     pass.cancellation,
@@ -354,7 +374,8 @@ final class Head {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor normedHidden = normed(pass.h, pass.weights, scope);
             divide(normedHidden, temperature);
-            return tokenScores(pass, batch, normedHidden, lmHead(pass.weights, scope), needsEntropy);
+            RowBlocks lmHead = withCap(matrix(pass.weights, scope), temperature, scope);
+            return tokenScores(pass, batch, normedHidden, lmHead, needsEntropy);
         }
     }
 
@@ -375,7 +396,7 @@ final class Head {
         int positions = pass.positions();
         float[] interleaved;
         try (DeviceTensor tokenScores = memory.zeros(positions, 2)) {
-            Kernel chunkKernel = library.kernel("head_seen");
+            Kernel chunkKernel = kernel("head_seen");
             forEachChunk(
                     new Chunks(positions, pass.loss.ignoreIndex(), true, needsEntropy),
                     pass.cancellation,
@@ -414,7 +435,7 @@ final class Head {
             DeviceTensor sum = scope.own(library.kernel("zero_sum").call(normedHidden));
             DeviceTensor lossParameters = scope.own(lossParameters(pass.loss, 1));
             RowBlocks lmHead = lmHead(pass.weights, scope);
-            Kernel chunkKernel = library.kernel("head_loss");
+            Kernel chunkKernel = kernel("head_loss");
             forEachChunk(
                     new Chunks(pass.positions(), pass.loss.ignoreIndex(), true), pass.cancellation, rows -> chunkKernel
                             .callWithList(
@@ -436,7 +457,7 @@ final class Head {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor normedHidden = normed(hidden, weights, scope);
             RowBlocks lmHead = lmHead(weights, scope);
-            Kernel chunkKernel = library.kernel("head_logits");
+            Kernel chunkKernel = kernel("head_logits");
             forEachChunk(new Chunks((int) logits.shape()[0], 0, true), cancellation, rows -> chunkKernel
                     .callWithList(lmHead.remainingBlocks(), normedHidden, lmHead.first(), logits, rows, narrow)
                     .close());
@@ -453,7 +474,7 @@ final class Head {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor normedHidden = normed(hidden, weights, scope);
             RowBlocks lmHead = lmHead(weights, scope);
-            Kernel chunkKernel = library.kernel("head_log_probs");
+            Kernel chunkKernel = kernel("head_log_probs");
             forEachChunk(new Chunks((int) logProbs.shape()[0], 0, true), cancellation, rows -> chunkKernel
                     .callWithList(
                             lmHead.remainingBlocks(), normedHidden, lmHead.first(), targets, logProbs, rows, narrow)
@@ -467,7 +488,7 @@ final class Head {
         try (TensorScope scope = new TensorScope()) {
             RowBlocks lmHead = lmHead(weights, scope);
             DeviceTensor topK = scope.own(memory.integers(count));
-            DeviceTensor result = scope.own(library.kernel("head_alternatives")
+            DeviceTensor result = scope.own(kernel("head_alternatives")
                     .callWithList(
                             lmHead.remainingBlocks(),
                             before,

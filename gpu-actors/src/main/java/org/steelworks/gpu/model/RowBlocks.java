@@ -26,4 +26,9 @@ record RowBlocks(List<DeviceTensor> blocks) {
         return Stream.concat(remainingBlocks().stream(), gradient.remainingBlocks().stream())
                 .toList();
     }
+
+    /** Returns these blocks and one more. */
+    RowBlocks with(DeviceTensor last) {
+        return new RowBlocks(Stream.concat(blocks.stream(), Stream.of(last)).toList());
+    }
 }

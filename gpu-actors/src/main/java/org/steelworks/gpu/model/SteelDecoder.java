@@ -222,7 +222,7 @@ public final class SteelDecoder implements AutoCloseable {
         try (TensorScope scope = new TensorScope()) {
             Network.PreparedBatch prepared = divergence.prepare(network, scope);
             Head.Pass pass = network.headPass(prepared, weights, divergence.loss(), scope, new Cancellation(cancelled));
-            network.head.forward(pass, prepared.targetTokens(), divergence.chunkLoss(0, scope));
+            network.head.forward(pass, prepared.targetTokens(), divergence.chunkLoss(network.head, 0, scope));
             return divergence.sums();
         }
     }

@@ -7,6 +7,7 @@ import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.gpu.kernel.KernelLibrary;
 
 /** Lists the kernels that a run's training and validation steps depend on. */
 public final class TrainingKernels {
@@ -56,6 +57,9 @@ public final class TrainingKernels {
                 DecoderLayer.dense(model)
                         ? List.of("dense_forward", "dense_backward")
                         : List.of("mixture_matrices", "mixture_forward", "mixture_backward"));
+        if (model.blocks().logitCap() != 0) {
+            kernels.add(KernelLibrary.CAPPED + "head_chunk");
+        }
         RunKind kind = RunKind.ofObjective(objective);
         if (kind.isFineTuning()) {
             kernels.addAll(

@@ -70,7 +70,7 @@ final class TrainingPass implements AutoCloseable {
                 DeviceTensor gradient = network.head.backward(
                         new Head.Pass(weights, h, targetIds, divergence.loss(), cancellation),
                         prepared.targetTokens(),
-                        divergence.chunkLoss(gradientTarget.scale(), head),
+                        divergence.chunkLoss(network.head, gradientTarget.scale(), head),
                         gradientTarget.gradBuffers(),
                         gradientTarget.accumulate());
                 return new HeadResult<>(divergence.sums(), gradient);

@@ -108,6 +108,23 @@ public final class KernelSource {
         return ofKernels(variant.files, kernels);
     }
 
+    /**
+     * Adds a copy of each named kernel that this source has, with the prefix. The copy calls a function's counterpart
+     * with that prefix, where there is one.
+     */
+    public KernelSource withRedirectedCopies(String prefix, Collection<String> names) {
+        SortedMap<String, String> originals = kernels();
+        SortedMap<String, String> kernels = new TreeMap<>(originals);
+        for (String name : names.stream().filter(originals::containsKey).toList()) {
+            String text = CALL.matcher(originals.get(name))
+                    .replaceAll(call -> originals.containsKey(prefix + call.group(1))
+                            ? "self." + prefix + call.group(1) + "("
+                            : call.group());
+            kernels.put(prefix + name, text.replaceFirst("def ", "def " + prefix));
+        }
+        return ofKernels(files, kernels);
+    }
+
     /** Returns the variant that {@link #withVariant} has added, under the names without its prefix. */
     public KernelSource variant(String prefix) {
         SortedMap<String, String> kernels = kernels();
