@@ -95,6 +95,9 @@ final class RandomShape {
         for (BlockSpec.Option option : BlockSpec.Option.values()) {
             blocks.with(option, random.nextBoolean());
         }
+        if (random.nextInt(3) == 0) {
+            return carrying(blocks);
+        }
         if (random.nextBoolean()) {
             blocks.name(ModuleRole.QUERY_KEY_VALUE, "self_attn.qkv_proj").name(ModuleRole.GATE_UP, "mlp.gate_up_proj");
         }
@@ -110,6 +113,19 @@ final class RandomShape {
             blocks.name(ModuleRole.HEAD_GATE, "self_attn.g_proj");
         }
         return blocks.build();
+    }
+
+    /** A layer reads keys only if an earlier one has its type, so one type is drawn more often. */
+    private BlockSpec carrying(BlockSpec.Builder blocks) {
+        LayerType first = random.nextBoolean() ? LayerType.FULL_ATTENTION : LayerType.SLIDING_ATTENTION;
+        return blocks.layerTypes(List.of(first, random.nextBoolean() ? first : any(LayerType.values()), first))
+                .slidingRope(RopeSpec.unscaled(100))
+                .fullHeadSize(random.nextBoolean() ? 0 : 12)
+                .sharedKeys(new BlockSpec.SharedKeys(1 + random.nextInt(2), random.nextBoolean()))
+                .layerInputs(random.nextBoolean() ? null : new BlockSpec.LayerInputs(size(), random.nextInt(2)))
+                .name(ModuleRole.LAYER_SCALAR, "layer_scalar")
+                .logitCap(random.nextInt(3) * 0.5)
+                .build();
     }
 
     private LoraSpec adapter(ModelSpec base) {

@@ -180,7 +180,7 @@ public record ModelSpec(
     public int keySource(int layer) {
         BlockSpec.SharedKeys shared = blocks.sharedKeys();
         int firstReader = layers - (shared == null ? 0 : shared.layers());
-        if (layer >= firstReader) {
+        if (layer >= firstReader && layerType(layer).isAttention()) {
             for (int source = firstReader - 1; source >= 0; source--) {
                 if (layerType(source) == layerType(layer)) {
                     return source;
