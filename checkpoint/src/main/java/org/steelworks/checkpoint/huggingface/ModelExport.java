@@ -130,7 +130,7 @@ public final class ModelExport {
                 }
             }
             compare(spec, weights, written);
-            compareCopies(written);
+            compareCopies(copied(spec), written);
         });
     }
 
@@ -246,15 +246,17 @@ public final class ModelExport {
         TensorNames names =
                 source.map(SourceFolder::names).orElse(TensorNames.PLAIN).published(spec);
         Map<String, Parameter> parameters = new LinkedHashMap<>();
-        ParameterTable.of(spec).parameters().forEach(each -> parameters.put(names.stored(each.name()), each));
-        ShardPlan plan = plan(parameters);
+        JoinedEmbeddings joined = new JoinedEmbeddings(ParameterTable.of(spec));
+        joined.parameters().forEach(each -> parameters.put(names.stored(each.name()), each));
+        Map<String, SourceFolder.StoredTensor> copied = copied(spec);
+        ShardPlan plan = plan(parameters, copied);
         List<ExportFile> files = new ArrayList<>();
         for (int shard = 0; shard < plan.shards().size(); shard++) {
             SafetensorsHeader header = SafetensorsHeader.sorted(plan.shards().get(shard));
             files.add(new ExportFile(
                     plan.fileName(shard),
                     header.fileBytes(),
-                    new ShardContent(header, parameters::get, weights, copied())));
+                    new ShardContent(header, parameters::get, joined.joining(weights), copied)));
         }
         MergedAdapterFile.of(ParameterTable.of(spec), weights).ifPresent(files::add);
         if (plan.shards().size() > 1) {
@@ -283,12 +285,12 @@ public final class ModelExport {
         return source.map(SourceFolder::folder);
     }
 
-    private Map<String, SourceFolder.StoredTensor> copied() {
-        return source.map(SourceFolder::tensors).orElse(Map.of());
+    private Map<String, SourceFolder.StoredTensor> copied(ModelSpec spec) {
+        return source.map(folder -> folder.tensors(spec)).orElse(Map.of());
     }
 
-    private void compareCopies(Path folder) throws IOException {
-        if (copied().isEmpty()) {
+    private static void compareCopies(Map<String, SourceFolder.StoredTensor> copied, Path folder) throws IOException {
+        if (copied.isEmpty()) {
             return;
         }
         ByteBuffer expected = ByteBuffer.allocate(CHUNK_ELEMENTS);
@@ -297,8 +299,7 @@ public final class ModelExport {
             for (SourceFolder.StoredTensor copy : model.otherTensors().values()) {
                 for (long offset = 0; offset < copy.spec().bytes(); offset += CHUNK_ELEMENTS) {
                     int count = (int) Math.min(CHUNK_ELEMENTS, copy.spec().bytes() - offset);
-                    copied().get(copy.spec().name())
-                            .read(offset, expected.clear().limit(count));
+                    copied.get(copy.spec().name()).read(offset, expected.clear().limit(count));
                     copy.read(offset, stored.clear().limit(count));
                     if (!stored.flip().equals(expected.flip())) {
                         throw new FormatException(
@@ -311,12 +312,12 @@ public final class ModelExport {
     }
 
     /** @param parameters the parameters by their names in the files */
-    private ShardPlan plan(Map<String, Parameter> parameters) {
+    private ShardPlan plan(Map<String, Parameter> parameters, Map<String, SourceFolder.StoredTensor> copied) {
         ElementType type = ElementType.of(settings.dtype());
         List<SafetensorsHeader.TensorSpec> tensors = new ArrayList<>();
         parameters.forEach(
                 (name, parameter) -> tensors.add(new SafetensorsHeader.TensorSpec(name, type, parameter.shape())));
-        copied().values().forEach(tensor -> tensors.add(tensor.spec()));
+        copied.values().forEach(tensor -> tensors.add(tensor.spec()));
         return ShardPlan.of(tensors, settings.shardBytes());
     }
 
@@ -347,8 +348,9 @@ public final class ModelExport {
         Chunks chunks = new Chunks(type);
         ByteBuffer stored = ByteBuffer.allocateDirect(CHUNK_ELEMENTS * type.bytes());
         try (ModelImport model = ModelImport.open(folder)) {
-            for (Parameter parameter : model.table().parameters()) {
-                chunks.forEach(parameter, weights, (first, bytes) -> {
+            JoinedEmbeddings joined = new JoinedEmbeddings(model.table());
+            for (Parameter parameter : joined.parameters()) {
+                chunks.forEach(parameter, joined.joining(weights), (first, bytes) -> {
                     stored.clear().limit(bytes.remaining());
                     model.readRaw(parameter, first * type.bytes(), stored);
                     if (!stored.flip().equals(bytes)) {

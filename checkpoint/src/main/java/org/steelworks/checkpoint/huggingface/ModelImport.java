@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -49,6 +50,7 @@ public final class ModelImport implements WeightSource, Closeable {
     private final Path folder;
     private final ModelSpec spec;
     private final ParameterTable table;
+    private final JoinedEmbeddings joined;
     private final List<SafetensorsReader> files = new ArrayList<>();
     private final Map<String, TensorLocation> locations = new TreeMap<>();
     private TensorNames names = TensorNames.PLAIN;
@@ -56,12 +58,16 @@ public final class ModelImport implements WeightSource, Closeable {
     /** Null until it is needed, because most uses of a model do not read it. */
     private MergedAdapterFile mergedAdapters;
 
+    /** Null until a layer's embedding is read. */
+    private ColumnReader layerEmbeddings;
+
     private final ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_BYTES).order(ByteOrder.LITTLE_ENDIAN);
 
     private ModelImport(Path folder, ModelSpec spec) {
         this.folder = folder;
         this.spec = spec;
         this.table = ParameterTable.of(spec);
+        this.joined = new JoinedEmbeddings(table);
     }
 
     /** Opens a folder with the architecture in its {@code config.json}. */
@@ -119,11 +125,11 @@ public final class ModelImport implements WeightSource, Closeable {
         return names;
     }
 
-    /** The tensors beside the text model, by name. */
+    /** The tensors beside the text model and those that it does not use, by name. */
     Map<String, SourceFolder.StoredTensor> otherTensors() {
         Map<String, SourceFolder.StoredTensor> others = new TreeMap<>();
         locations.forEach((name, at) -> {
-            if (TensorNames.isBesideTextModel(name)) {
+            if (TensorNames.isBesideTextModel(name) || TensorNames.isUnused(spec, name)) {
                 others.put(
                         name,
                         new SourceFolder.StoredTensor(
@@ -178,13 +184,13 @@ public final class ModelImport implements WeightSource, Closeable {
     @Override
     public void read(Parameter parameter, long first, ByteBuffer out) throws IOException {
         out.order(ByteOrder.LITTLE_ENDIAN);
-        TensorLocation location = location(parameter);
-        int elementBytes = location.tensor().type().bytes();
+        ElementType type = type(parameter);
+        int elementBytes = type.bytes();
         for (long offset = first; out.hasRemaining(); ) {
             int count = Math.min(CHUNK_BYTES / elementBytes, out.remaining() / Float.BYTES);
             chunk.clear().limit(count * elementBytes);
-            location.file().read(location.tensor(), offset * elementBytes, chunk);
-            FloatConversion.widen(location.tensor().type(), chunk.flip(), out);
+            readRaw(parameter, offset * elementBytes, chunk);
+            FloatConversion.widen(type, chunk.flip(), out);
             offset += count;
         }
     }
@@ -223,10 +229,25 @@ public final class ModelImport implements WeightSource, Closeable {
     /** Fills {@code out} with the stored bytes, without converting them to fp32. */
     void readRaw(Parameter parameter, long firstByte, ByteBuffer out) throws IOException {
         TensorLocation location = location(parameter);
-        location.file().read(location.tensor(), firstByte, out);
+        OptionalInt layer = joined.layerOf(parameter);
+        if (layer.isEmpty()) {
+            location.file().read(location.tensor(), firstByte, out);
+            return;
+        }
+        if (layerEmbeddings == null) {
+            layerEmbeddings = new ColumnReader(
+                    (offset, bytes) -> location.file().read(location.tensor(), offset, bytes),
+                    parameter.shape().extent(0),
+                    spec.layers(),
+                    Math.toIntExact(
+                            parameter.shape().extent(1) * type(parameter).bytes()));
+        }
+        layerEmbeddings.read(layer.getAsInt(), firstByte, out);
     }
 
-    private TensorLocation location(Parameter parameter) {
+    /** The tensor that is the parameter, or has it among its columns. */
+    private TensorLocation location(Parameter wanted) {
+        Parameter parameter = joined.stored(wanted);
         TensorLocation location = locations.get(storedName(parameter.name()));
         if (location == null || !location.tensor().shape().equals(parameter.shape())) {
             throw new FormatException(
@@ -301,7 +322,7 @@ public final class ModelImport implements WeightSource, Closeable {
     private void validateTensors() {
         List<String> errors = new ArrayList<>();
         Set<String> unknown = new TreeSet<>(locations.keySet());
-        for (Parameter parameter : table.parameters()) {
+        for (Parameter parameter : joined.parameters()) {
             unknown.remove(storedName(parameter.name()));
             TensorLocation location = locations.get(storedName(parameter.name()));
             if (location == null) {
@@ -333,11 +354,13 @@ public final class ModelImport implements WeightSource, Closeable {
 
     /**
      * Returns whether an extra tensor can be ignored. RoPE frequencies are recomputed from the config, and a tied LM
-     * head is checked separately. The parts beside the text model have no effect on text, and an export copies them.
+     * head is checked separately. Unused tensors and the parts beside the text model have no effect on text, and an
+     * export copies them.
      */
     private boolean isIgnored(String name) {
         return name.endsWith(".rotary_emb.inv_freq")
                 || (spec.tied() && name.equals(storedName(HEAD)))
+                || TensorNames.isUnused(spec, name)
                 || (WrapperFamily.canHold(spec) && TensorNames.isBesideTextModel(name));
     }
 

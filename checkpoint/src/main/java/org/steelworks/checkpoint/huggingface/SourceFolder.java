@@ -19,21 +19,26 @@ import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.family.WrapperFamily;
 import org.steelworks.core.hub.NativeVocabularies;
 import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
 
 /**
  * What an export keeps of the Hugging Face folder that its model came from: the configuration, the tensor names, the
- * tensors beside the text model, the preprocessor's files and the {@link NativeVocabularies}. Immutable. It holds no
+ * tensors that are no parameters, the preprocessor's files and the {@link NativeVocabularies}. Immutable. It holds no
  * open file.
  */
 public final class SourceFolder {
-    /** The files in which transformers stores how images and videos are prepared. */
+    /** The files in which transformers stores how images, videos and audio are prepared. */
     public static final List<String> PROCESSOR_FILES =
             List.of("preprocessor_config.json", "processor_config.json", "video_preprocessor_config.json");
 
     /** A tensor whose bytes start at {@code position} of a file. */
     record StoredTensor(SafetensorsHeader.TensorSpec spec, Path file, long position) {
+        StoredTensor named(String name) {
+            return new StoredTensor(new SafetensorsHeader.TensorSpec(name, spec.type(), spec.shape()), file, position);
+        }
+
         void read(long offset, ByteBuffer out) throws IOException {
             try (FileChannel in = FileChannel.open(file).position(position + offset)) {
                 while (out.hasRemaining()) {
@@ -135,9 +140,24 @@ public final class SourceFolder {
         return names;
     }
 
-    /** The tensors beside the text model, by name. */
-    Map<String, StoredTensor> tensors() {
-        return tensors;
+    /** The tensors that an export with this text model copies, by their names there. */
+    Map<String, StoredTensor> tensors(ModelSpec spec) {
+        Map<String, StoredTensor> copied = new TreeMap<>();
+        tensors.forEach(
+                (stored, tensor) -> exportedName(spec, stored).ifPresent(name -> copied.put(name, tensor.named(name))));
+        return copied;
+    }
+
+    /** The unused tensors of a layer follow that layer, as long as it does not use them. */
+    private Optional<String> exportedName(ModelSpec spec, String stored) {
+        if (TensorNames.isBesideTextModel(stored)) {
+            return Optional.of(stored);
+        }
+        return TensorNames.InLayer.of(spec, stored)
+                .filter(at -> keptLayers.isEmpty() || keptLayers.contains(at.layer()))
+                .map(at -> names.stored(
+                        LoraSpec.module(keptLayers.isEmpty() ? at.layer() : keptLayers.indexOf(at.layer()), at.name())))
+                .filter(name -> TensorNames.isUnused(spec, name));
     }
 
     /** The {@code config.json} of an export with this text model. */

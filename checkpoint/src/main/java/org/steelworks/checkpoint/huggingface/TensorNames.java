@@ -1,11 +1,16 @@
 package org.steelworks.checkpoint.huggingface;
 
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ModuleRole;
 
 /**
  * Maps the names of a parameter table to those in a model's files.
@@ -20,6 +25,27 @@ record TensorNames(String prefix, Map<String, String> modules) {
 
     /** The places of a wrapper's text model, in the versions of transformers. */
     private static final Pattern WRAPPED = Pattern.compile("^(model\\.)?(language_model\\.)+(model\\.)?");
+
+    private static final Pattern IN_LAYER = Pattern.compile("model\\.layers\\.(0|[1-9][0-9]{0,8})\\.(.+)");
+
+    private static final List<String> OTHER_PARTS = List.of(
+            "mtp.",
+            "visual.",
+            "vision_tower.",
+            "multi_modal_projector.",
+            "audio_tower.",
+            "embed_vision.",
+            "embed_audio.");
+
+    /** A name of the table that belongs to a decoder layer. */
+    record InLayer(int layer, String name) {
+        static Optional<InLayer> of(ModelSpec spec, String stored) {
+            Matcher parts = IN_LAYER.matcher(inTable(spec, stored));
+            return parts.matches()
+                    ? Optional.of(new InLayer(Integer.parseInt(parts.group(1)), parts.group(2)))
+                    : Optional.empty();
+        }
+    }
 
     static final TensorNames PLAIN = new TensorNames(MODEL, Map.of());
 
@@ -68,12 +94,21 @@ record TensorNames(String prefix, Map<String, String> modules) {
         return name;
     }
 
-    /** Whether a tensor belongs to a part beside the text model: images, or the prediction of further tokens. */
+    /** Whether a tensor belongs to a part beside the text model: images, audio, or the prediction of further tokens. */
     static boolean isBesideTextModel(String stored) {
         String name = stored.startsWith(MODEL) ? stored.substring(MODEL.length()) : stored;
-        return name.startsWith("mtp.")
-                || name.startsWith("visual.")
-                || name.startsWith("vision_tower.")
-                || name.startsWith("multi_modal_projector.");
+        return OTHER_PARTS.stream().anyMatch(name::startsWith);
+    }
+
+    /**
+     * Whether a tensor belongs to the keys or values of a layer that reads those of another. The published files have
+     * such tensors, and those that transformers saves do not.
+     */
+    static boolean isUnused(ModelSpec spec, String stored) {
+        return InLayer.of(spec, stored)
+                .filter(at -> at.layer() < spec.layers() && spec.readsKeys(at.layer()))
+                .filter(at -> Stream.of(ModuleRole.KEY, ModuleRole.VALUE, ModuleRole.KEY_NORM)
+                        .anyMatch(role -> at.name().startsWith(spec.blocks().name(role) + ".")))
+                .isPresent();
     }
 }

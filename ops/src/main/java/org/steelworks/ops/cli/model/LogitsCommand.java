@@ -4,14 +4,17 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.JoinedEmbeddings;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
@@ -132,7 +135,8 @@ public final class LogitsCommand implements Callable<Integer> {
 
     private int writeResults(List<HostTensor> results) throws IOException {
         TensorFile.write(out, results);
-        spec.commandLine().getErr().println("wrote " + results.size() + " tensors to " + out);
+        long count = results.stream().map(HostTensor::name).distinct().count();
+        spec.commandLine().getErr().println("wrote " + count + " tensors to " + out);
         return 0;
     }
 
@@ -197,19 +201,28 @@ public final class LogitsCommand implements Callable<Integer> {
         return new ModelProbe.Weights(adapter, Optional.of(base));
     }
 
-    /** Names the gradients as the model's files name the parameters. */
+    /**
+     * Names the gradients as the model's files name the parameters. Buffers have none. The embeddings of the layers all
+     * get the name of their joined matrix, so {@link TensorFile#write} joins them.
+     */
     static List<HostTensor> gradientTensors(ModelFolder folder, Map<String, HostTensor> gradients) {
         WeightSource source = folder.source() instanceof AdaptedModel adapted ? adapted.base() : folder.source();
-        return gradients.entrySet().stream()
-                .map(entry -> new HostTensor(
-                        "grad."
-                                + (source instanceof ModelImport files
-                                        ? files.storedName(entry.getKey())
-                                        : entry.getKey()),
-                        entry.getValue().dtype(),
-                        entry.getValue().shape(),
-                        entry.getValue().bytes()))
-                .toList();
+        ParameterTable table = ParameterTable.of(folder.spec());
+        JoinedEmbeddings joined = new JoinedEmbeddings(table);
+        Map<String, String> names = new LinkedHashMap<>();
+        for (Parameter parameter : table.parameters()) {
+            names.put(parameter.name(), joined.stored(parameter).name());
+        }
+        gradients.keySet().forEach(ofAdapter -> names.putIfAbsent(ofAdapter, ofAdapter));
+        names.keySet().retainAll(gradients.keySet());
+        table.parameters().stream().filter(table::isBuffer).forEach(buffer -> names.remove(buffer.name()));
+        List<HostTensor> tensors = new ArrayList<>();
+        names.forEach((parameter, name) -> {
+            HostTensor gradient = gradients.get(parameter);
+            String stored = source instanceof ModelImport files ? files.storedName(name) : name;
+            tensors.add(new HostTensor("grad." + stored, gradient.dtype(), gradient.shape(), gradient.bytes()));
+        });
+        return tensors;
     }
 
     static HostTensor scalar(String name, double value) {

@@ -1,6 +1,7 @@
 package org.steelworks.ops.cli.model;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -18,6 +19,7 @@ import org.steelworks.checkpoint.store.Store;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.HostTensor;
+import org.steelworks.core.tensor.Shape;
 
 /** Reads and writes whole tensors of a safetensors file. */
 final class TensorFile {
@@ -74,28 +76,52 @@ final class TensorFile {
                         : "; token ids must be I64 or I32: convert it with .to(torch.int64)"));
     }
 
-    /** Writes the tensors to a file atomically. */
+    /**
+     * Writes the tensors to a file atomically. Matrices with one name and shape are written side by side as one matrix,
+     * which may be larger than any buffer.
+     */
     static void write(Path file, Iterable<HostTensor> tensors) throws IOException {
         Path absolute = file.toAbsolutePath();
         Store store = new DirectoryStore(absolute.getParent());
         store.makeFolder("");
         String name = absolute.getFileName().toString();
         List<SafetensorsHeader.TensorSpec> tensorSpecs = new ArrayList<>();
-        Map<String, HostTensor> byName = new LinkedHashMap<>();
-        for (HostTensor tensor : tensors) {
-            tensorSpecs.add(
-                    new SafetensorsHeader.TensorSpec(tensor.name(), ElementType.of(tensor.dtype()), tensor.shape()));
-            byName.put(tensor.name(), tensor);
+        Map<String, List<HostTensor>> byName = new LinkedHashMap<>();
+        tensors.forEach(tensor ->
+                byName.computeIfAbsent(tensor.name(), key -> new ArrayList<>()).add(tensor));
+        for (List<HostTensor> parts : byName.values()) {
+            HostTensor first = parts.get(0);
+            Shape shape = parts.size() == 1
+                    ? first.shape()
+                    : Shape.of(first.shape().extent(0), first.shape().extent(1) * parts.size());
+            tensorSpecs.add(new SafetensorsHeader.TensorSpec(first.name(), ElementType.of(first.dtype()), shape));
         }
         SafetensorsHeader header = SafetensorsHeader.sorted(tensorSpecs);
         String temporary = name + ".tmp";
         try (SafetensorsWriter writer = SafetensorsWriter.create(store, temporary, header)) {
             for (SafetensorsHeader.Entry entry : header.entries()) {
-                writer.write(byName.get(entry.name()).bytes());
+                writeRows(byName.get(entry.name()), writer);
             }
             writer.finish();
         }
         store.rename(temporary, name);
         store.syncFolder("");
+    }
+
+    private static void writeRows(List<HostTensor> parts, SafetensorsWriter writer) throws IOException {
+        if (parts.size() == 1) {
+            writer.write(parts.get(0).bytes());
+            return;
+        }
+        Shape shape = parts.get(0).shape();
+        int pieceBytes = Math.toIntExact(shape.extent(1) * parts.get(0).dtype().bytes());
+        ByteBuffer joined = ByteBuffer.allocate(pieceBytes * parts.size());
+        for (int row = 0; row < shape.extent(0); row++) {
+            joined.clear();
+            for (HostTensor part : parts) {
+                joined.put(part.data().slice(row * pieceBytes, pieceBytes));
+            }
+            writer.write(joined.flip());
+        }
     }
 }
