@@ -86,11 +86,15 @@ final class VectorLikelihoods {
         score(sequencesByRow, positions);
     }
 
-    private static VectorModel.SequenceChunk nextChunk(Sequence sequence, int... stops) {
-        PagedCache cache = sequence.cache;
+    private VectorModel.SequenceChunk nextChunk(Sequence sequence, int... stops) {
+        int from = sequence.cache.length();
+        int end = sequence.cache.chunkEnd(sequence.input.length, stops);
+        int firstScored = from;
+        while (firstScored < end && scoredAt(sequence, firstScored).isEmpty()) {
+            firstScored++;
+        }
         return new VectorModel.SequenceChunk(
-                cache,
-                Arrays.copyOfRange(sequence.input, cache.length(), cache.chunkEnd(sequence.input.length, stops)));
+                sequence.cache, Arrays.copyOfRange(sequence.input, from, end), firstScored - from);
     }
 
     /** Returns the sequences that need the logits at the given position of {@code prefilled}. */

@@ -94,12 +94,12 @@ public final class VectorDecoder implements Decoder<VectorDecoder.Sequence> {
         int from = sequence.cache.length();
         int chunkLength = sequence.cache.chunkEnd(prompt.length, sequence.snapshots.positions()) - from;
         if (chunkLength > 0) {
+            int firstLogitRow = sequence.topLogProbs < 0 ? prompt.length - 1 - from : 0;
             model.forward(
                     List.of(new VectorModel.SequenceChunk(
-                            sequence.cache, Arrays.copyOfRange(prompt, from, from + chunkLength))),
+                            sequence.cache, Arrays.copyOfRange(prompt, from, from + chunkLength), firstLogitRow)),
                     cancelled);
             snapshotIfReached(sequence, from + 1);
-            int firstLogitRow = sequence.topLogProbs < 0 ? prompt.length - 1 - from : 0;
             model.logits(firstLogitRow, chunkLength, (logits, row) -> {
                 if (from + row + 1 == prompt.length) {
                     sequence.logits = logits;

@@ -40,8 +40,8 @@ record VectorBatchDecoder(VectorModel model, RowSampler sampler, BooleanSupplier
             int[] tokens = ids.get(row);
             for (int from = 0; from < tokens.length - 1; ) {
                 int count = Math.min(room, tokens.length - 1 - from);
-                pass.add(
-                        new VectorModel.SequenceChunk(caches.get(row), Arrays.copyOfRange(tokens, from, from + count)));
+                pass.add(new VectorModel.SequenceChunk(
+                        caches.get(row), Arrays.copyOfRange(tokens, from, from + count), count));
                 from += count;
                 room -= count;
                 if (room == 0) {

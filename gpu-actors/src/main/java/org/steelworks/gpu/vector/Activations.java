@@ -39,6 +39,10 @@ final class Activations {
         return sum;
     }
 
+    static float inverseRms(float[] x, int from, int count, double epsilon) {
+        return (float) (1 / Math.sqrt(sumOfSquares(x, from, count) / count + epsilon));
+    }
+
     /** Applies RMSNorm with the gain {@code weight + gainOffset} to {@code weight.length} elements. May be used in place. */
     static void rmsNorm(
             float[] from,
@@ -48,8 +52,7 @@ final class Activations {
             double epsilon,
             float[] into,
             int intoOffset) {
-        float inverseRms =
-                (float) (1 / Math.sqrt(sumOfSquares(from, fromOffset, weight.length) / weight.length + epsilon));
+        float inverseRms = inverseRms(from, fromOffset, weight.length, epsilon);
         for (int i = 0; i < weight.length; i++) {
             into[intoOffset + i] = from[fromOffset + i] * inverseRms * (weight[i] + gainOffset);
         }

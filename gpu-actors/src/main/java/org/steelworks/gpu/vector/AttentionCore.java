@@ -6,16 +6,22 @@ import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ModuleRole;
 
-/** Full or sliding attention, with QK-norm, RoPE and the gates of its output. */
+/**
+ * Full or sliding attention, with its norms, RoPE and the gates of its output. A reader has only queries, and attends to
+ * the cache of an earlier layer.
+ */
 final class AttentionCore implements Core {
     private final Workspace workspace;
     private final int layer;
+    private final int keySource;
+    private final List<PagedAttention> attention;
     private final int window;
     private final int heads;
     private final int kvHeads;
     private final int headSize;
     private final boolean gatedQuery;
     private final boolean headGate;
+    private final boolean valueNorm;
     private final int keyColumn;
     private final int valueColumn;
     private final int headGateColumn;
@@ -29,22 +35,27 @@ final class AttentionCore implements Core {
     /** @param own the weights of QK-norm, if the model has it */
     AttentionCore(Workspace workspace, int layer, Projection in, List<float[]> own) {
         ModelSpec spec = workspace.spec;
-        AttentionSpec attention = spec.attention();
+        AttentionSpec sizes = spec.attentionOf(layer);
         this.workspace = workspace;
         this.layer = layer;
+        this.keySource = spec.keySource(layer);
+        this.attention = workspace.attention(sizes);
         this.window = spec.windowOf(layer);
-        this.heads = attention.heads();
-        this.kvHeads = attention.kvHeads();
-        this.headSize = attention.headSize();
+        this.heads = sizes.heads();
+        this.kvHeads = sizes.kvHeads();
+        this.headSize = sizes.headSize();
         this.gatedQuery = spec.blocks().has(BlockSpec.Option.GATED_QUERY);
         this.headGate = spec.blocks().has(ModuleRole.HEAD_GATE);
-        long queries = (gatedQuery ? 2 : 1) * attention.queryWidth();
+        this.valueNorm = spec.blocks().has(BlockSpec.Option.VALUE_NORM);
+        long queries = (gatedQuery ? 2 : 1) * sizes.queryWidth();
+        long keys = keySource == layer ? sizes.kvWidth() : 0;
         this.keyColumn = in.column(queries);
-        this.valueColumn = in.column(queries + attention.kvWidth());
-        this.headGateColumn = in.column(queries + 2 * attention.kvWidth());
+        this.valueColumn = in.column(queries + keys);
+        this.headGateColumn = in.column(queries + 2 * keys);
         this.queryNorm = own.isEmpty() ? null : own.get(0);
-        this.keyNorm = own.isEmpty() ? null : own.get(1);
-        this.rotary = spec.ropeOf(layer).map(workspace::rotary).orElse(null);
+        this.keyNorm = own.size() < 2 ? null : own.get(1);
+        this.rotary =
+                spec.ropeOf(layer).map(rope -> workspace.rotary(rope, headSize)).orElse(null);
         this.queryScale = spec.blocks().queryScale();
     }
 
@@ -55,7 +66,7 @@ final class AttentionCore implements Core {
         workspace.threads.run(spans.size() * kvHeads, (index, thread) -> {
             Pass.Span span = spans.get(index % spans.size());
             int kvHead = index / spans.size();
-            workspace.attention(thread).attend(span, layer, window, kvHead, u);
+            attention.get(thread).attend(span, keySource, window, kvHead, u);
             if (gatedQuery || headGate) {
                 applyGates(span, kvHead, z, u, workspace.gating(thread));
             }
@@ -79,11 +90,22 @@ final class AttentionCore implements Core {
             if (queryScale != null) {
                 Activations.scale(u.values, u.offset(row), u.width, queryScale.at(position));
             }
-            normAndRotate(row, z.values, z.offset(row) + keyColumn, kvHeads, keyNorm);
-            for (int head = 0; head < kvHeads; head++) {
-                int offset = z.offset(row) + head * headSize;
-                span.cache().store(layer, head, position, z.values, offset + keyColumn, offset + valueColumn);
+            if (keySource == layer) {
+                storeKeysAndValues(span.cache(), position, z, row);
             }
+        }
+    }
+
+    private void storeKeysAndValues(PagedCache cache, int position, Activations z, int row) {
+        normAndRotate(row, z.values, z.offset(row) + keyColumn, kvHeads, keyNorm);
+        for (int head = 0; head < kvHeads; head++) {
+            int key = z.offset(row) + keyColumn + head * headSize;
+            int value = z.offset(row) + valueColumn + head * headSize;
+            if (valueNorm) {
+                float factor = Activations.inverseRms(z.values, value, headSize, workspace.spec.rmsNormEps());
+                Activations.scale(z.values, value, headSize, factor);
+            }
+            cache.store(layer, head, position, z.values, key, value);
         }
     }
 

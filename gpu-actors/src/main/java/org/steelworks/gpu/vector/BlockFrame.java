@@ -18,7 +18,8 @@ final class BlockFrame {
     private final Activations coreResult;
     private final float multiplier;
 
-    BlockFrame(Workspace workspace, int layer, Block block) {
+    /** @param layerInputs null if the model has none */
+    BlockFrame(Workspace workspace, int layer, Block block, LayerInputCores layerInputs) {
         this.workspace = workspace;
         this.preNorm =
                 block.preNorm().map(norm -> workspace.vector(layer, norm)).orElse(null);
@@ -33,7 +34,8 @@ final class BlockFrame {
                 .map(tensor -> workspace.vector(layer, tensor))
                 .toList();
         this.core = switch (block.core()) {
-            case GATED_MLP -> new GatedMlpCore(workspace, in);
+            case GATED_MLP ->
+                block.carriedWidth() == 0 ? new GatedMlpCore(workspace, layer, in) : layerInputs.of(layer);
             case ATTENTION -> new AttentionCore(workspace, layer, in, own);
             case CONVOLUTION -> new ConvolutionCore(workspace, layer, own);
             case DELTA_RULE -> new DeltaRuleCore(workspace, layer, in, own);

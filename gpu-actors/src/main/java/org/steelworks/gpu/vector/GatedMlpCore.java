@@ -1,17 +1,15 @@
 package org.steelworks.gpu.vector;
 
-import org.steelworks.core.spec.BlockSpec;
-
 /** The core of SwiGLU and GeGLU. */
 final class GatedMlpCore implements Core {
     private final Workspace workspace;
     private final Gating.Curve curve;
     private final int upColumn;
 
-    GatedMlpCore(Workspace workspace, Projection in) {
+    GatedMlpCore(Workspace workspace, int layer, Projection in) {
         this.workspace = workspace;
-        this.curve = workspace.spec.blocks().has(BlockSpec.Option.GELU) ? Gating.Curve.GELU : Gating.Curve.SILU;
-        this.upColumn = in.column(workspace.spec.feedForward().innerSize());
+        this.curve = Gating.Curve.ofMlp(workspace.spec);
+        this.upColumn = in.column(workspace.spec.innerSizeOf(layer));
     }
 
     @Override

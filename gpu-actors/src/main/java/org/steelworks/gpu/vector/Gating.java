@@ -1,5 +1,8 @@
 package org.steelworks.gpu.vector;
 
+import org.steelworks.core.spec.BlockSpec;
+import org.steelworks.core.spec.ModelSpec;
+
 /**
  * Multiplies values by a function of their gates. It holds scratch buffers, so each thread needs its own instance. The
  * operands are copied there, because the JIT compiler vectorizes only loops with equal indices in all arrays.
@@ -16,7 +19,11 @@ final class Gating {
     enum Curve {
         SIGMOID,
         SILU,
-        GELU
+        GELU;
+
+        static Curve ofMlp(ModelSpec spec) {
+            return spec.blocks().has(BlockSpec.Option.GELU) ? GELU : SILU;
+        }
     }
 
     private float[] gates = {};

@@ -2,7 +2,6 @@ package org.steelworks.gpu.vector;
 
 import java.util.Arrays;
 import org.steelworks.core.spec.AttentionSpec;
-import org.steelworks.core.spec.ModelSpec;
 
 /**
  * Causal attention for up to {@link #QUERY_BLOCK_SIZE} consecutive query tokens over a {@link PagedCache}. It holds scratch
@@ -21,12 +20,11 @@ final class PagedAttention {
     private final float[] outputs;
     private float[] scores = {};
 
-    PagedAttention(ModelSpec model) {
-        AttentionSpec spec = model.attention();
+    PagedAttention(AttentionSpec spec, float scale) {
         this.headSize = spec.headSize();
         this.queryHeadsPerKvHead = spec.heads() / spec.kvHeads();
         this.paddedHeadSize = PackedMatrix.padded(headSize);
-        this.scale = (float) model.attentionScale();
+        this.scale = scale;
         this.queries = new float[QUERY_BLOCK_SIZE * queryHeadsPerKvHead * headSize];
         this.softmaxSums = new float[QUERY_BLOCK_SIZE * queryHeadsPerKvHead];
         this.outputs = new float[QUERY_BLOCK_SIZE * queryHeadsPerKvHead * paddedHeadSize];
@@ -36,6 +34,7 @@ final class PagedAttention {
      * Replaces the queries of one KV head's group with their attention outputs. The cache must already hold the keys and
      * values of all the span's tokens.
      *
+     * @param layer the layer that has the keys and values
      * @param window the number of positions that a query sees, or 0 for all. Pages before the window are not read
      */
     void attend(Pass.Span span, int layer, int window, int kvHead, Activations queryRows) {
@@ -63,9 +62,10 @@ final class PagedAttention {
                     queryHeadsPerKvHead * headSize);
         }
         Arrays.fill(scores, 0, rows * width, 0);
+        int keyOffset = PagedCache.keyOffset(headSize, kvHead);
         for (int from = 0; from < length; from += PagedCache.PAGE_SIZE) {
             int[] page = cache.page(firstPage + from / PagedCache.PAGE_SIZE, layer);
-            kernels.multiply(page, cache.keyOffset(kvHead), headSize, queries, 0, headSize, rows, scores, from, width);
+            kernels.multiply(page, keyOffset, headSize, queries, 0, headSize, rows, scores, from, width);
         }
         for (int row = 0; row < rows; row++) {
             // Masked positions get a weight of exactly 0, so they do not affect the output.
@@ -80,7 +80,7 @@ final class PagedAttention {
             int[] page = cache.page(firstPage + from / PagedCache.PAGE_SIZE, layer);
             int positions = Math.min(PagedCache.PAGE_SIZE, length - from);
             for (int e = 0; e < headSize; e += Kernels.PANEL) {
-                int valueOffset = cache.valueOffset(kvHead, e / Kernels.PANEL);
+                int valueOffset = PagedCache.valueOffset(headSize, kvHead, e / Kernels.PANEL);
                 kernels.multiply(page, valueOffset, positions, scores, from, width, rows, outputs, e, paddedHeadSize);
             }
         }

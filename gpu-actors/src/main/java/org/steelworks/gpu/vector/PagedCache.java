@@ -19,7 +19,7 @@ import org.steelworks.core.spec.ModelSpec;
  * fp32 panels (see {@link Kernels}). A stored position never changes, so sequences with a common prefix share its full
  * pages. A layer with a window drops the pages that have left it. A convolution or delta-rule layer has a state, which
  * each token overwrites. Such layers forget, so the cache returns to an earlier position only through a
- * {@link #snapshot}.
+ * {@link #snapshot}. A layer that {@linkplain ModelSpec#readsKeys reads the keys} of another one has no memory.
  */
 public final class PagedCache {
     /** The largest number of tokens that {@link #chunkEnd} puts into one pass. */
@@ -36,7 +36,9 @@ public final class PagedCache {
     private record Memory(int[][][] pages, float[][] states) {}
 
     private final ModelSpec spec;
-    private final int headSize;
+    /** For each layer, the size of the heads in its pages, or 0 if it has no pages. */
+    private final int[] headSizes;
+
     private final boolean hasStates;
     /** The window of the layers that have one, or 0. */
     private final int window;
@@ -54,7 +56,9 @@ public final class PagedCache {
 
     public PagedCache(ModelSpec spec) {
         this.spec = spec;
-        this.headSize = spec.attention().headSize();
+        this.headSizes = IntStream.range(0, spec.layers())
+                .map(layer -> storedHeadSize(spec, layer))
+                .toArray();
         this.hasStates = hasStates(spec);
         this.window =
                 spec.hasLayer(LayerType.SLIDING_ATTENTION) ? spec.attention().window() : 0;
@@ -70,13 +74,14 @@ public final class PagedCache {
     public static long bytes(ModelSpec spec, int positions, int snapshots) {
         long bytes = 0;
         for (int layer = 0; layer < spec.layers(); layer++) {
-            long pages = spec.layerType(layer).isAttention() ? pageCount(positions) : 0;
+            long pages = pageCount(positions);
             if (spec.windowOf(layer) != 0) {
                 // a window may start anywhere within a page
                 long windowPages = pageCount(spec.windowOf(layer)) + 1L;
                 pages = Math.min(pages, (1 + snapshots) * windowPages + pageCount(CHUNK_TOKENS));
             }
-            bytes += (pages * pageWords(spec) + (1 + snapshots) * stateLength(spec, layer)) * Float.BYTES;
+            bytes += (pages * pageWords(spec, storedHeadSize(spec, layer)) + (1 + snapshots) * stateLength(spec, layer))
+                    * Float.BYTES;
         }
         return bytes;
     }
@@ -90,7 +95,7 @@ public final class PagedCache {
             Stream.of(memory.states).filter(Objects::nonNull).forEach(states::add);
         });
         return Float.BYTES
-                * ((long) pages.size() * pageWords(spec)
+                * (pages.stream().mapToLong(page -> page.length).sum()
                         + states.stream().mapToLong(state -> state.length).sum());
     }
 
@@ -98,8 +103,18 @@ public final class PagedCache {
         return (int) ((positions + PAGE_SIZE - 1L) / PAGE_SIZE);
     }
 
-    private static int pageWords(ModelSpec spec) {
-        return spec.attention().kvHeads() * headWords(spec.attention().headSize());
+    private static int storedHeadSize(ModelSpec spec, int layer) {
+        return spec.layerType(layer).isAttention() && !spec.readsKeys(layer)
+                ? spec.attentionOf(layer).headSize()
+                : 0;
+    }
+
+    private boolean hasPages(int layer) {
+        return headSizes[layer] != 0;
+    }
+
+    private static int pageWords(ModelSpec spec, int headSize) {
+        return spec.attention().kvHeads() * headWords(headSize);
     }
 
     private static int headWords(int headSize) {
@@ -202,7 +217,7 @@ public final class PagedCache {
         }
         for (int layer = 0; layer < spec.layers(); layer++) {
             live.states[layer] = source.states[layer];
-            if (spec.layerType(layer).isAttention()) {
+            if (hasPages(layer)) {
                 int[][] pages = (spec.windowOf(layer) == 0 ? from.live : source).pages[layer];
                 pages = Arrays.copyOf(pages, pageCount(positions));
                 if (positions % PAGE_SIZE != 0) {
@@ -230,18 +245,18 @@ public final class PagedCache {
     void reserve(int count) {
         int pageCount = pageCount(length + count);
         for (int layer = 0; layer < spec.layers(); layer++) {
-            if (spec.layerType(layer).isAttention()) {
+            if (hasPages(layer)) {
                 if (live.pages[layer].length < pageCount) {
                     live.pages[layer] = Arrays.copyOf(live.pages[layer], pageCount);
                 }
                 for (int page = length / PAGE_SIZE; page < pageCount; page++) {
                     if (live.pages[layer][page] == null) {
-                        live.pages[layer][page] = new int[pageWords(spec)];
+                        live.pages[layer][page] = new int[pageWords(spec, headSizes[layer])];
                     }
                 }
-            } else if (live.states[layer] == null) {
+            } else if (live.states[layer] == null && !spec.layerType(layer).isAttention()) {
                 live.states[layer] = new float[Math.toIntExact(stateLength(spec, layer))];
-            } else if (sharesStates) {
+            } else if (live.states[layer] != null && sharesStates) {
                 live.states[layer] = live.states[layer].clone();
             }
         }
@@ -259,7 +274,7 @@ public final class PagedCache {
         length += ids.length;
         interrupted = false;
         for (int layer = 0; layer < spec.layers(); layer++) {
-            if (spec.windowOf(layer) != 0) {
+            if (hasPages(layer) && spec.windowOf(layer) != 0) {
                 Arrays.fill(live.pages[layer], firstPage, firstVisible(window, length) / PAGE_SIZE, null);
             }
         }
@@ -268,10 +283,11 @@ public final class PagedCache {
     /** Stores one head's key and value, which start at two offsets in {@code x}. */
     void store(int layer, int head, int position, float[] x, int key, int value) {
         int[] page = page(position / PAGE_SIZE, layer);
+        int headSize = headSizes[layer];
         int slot = position % PAGE_SIZE;
         for (int e = 0; e < headSize; e++) {
-            page[keyOffset(head) + e * PAGE_SIZE + slot] = Float.floatToRawIntBits(x[key + e]);
-            page[valueOffset(head, e / Kernels.PANEL) + slot * Kernels.PANEL + e % Kernels.PANEL] =
+            page[keyOffset(headSize, head) + e * PAGE_SIZE + slot] = Float.floatToRawIntBits(x[key + e]);
+            page[valueOffset(headSize, head, e / Kernels.PANEL) + slot * Kernels.PANEL + e % Kernels.PANEL] =
                     Float.floatToRawIntBits(x[value + e]);
         }
     }
@@ -286,7 +302,7 @@ public final class PagedCache {
     }
 
     /** Returns the offset in a page of a head's keys, which have the layout [head dimension][64 positions]. */
-    int keyOffset(int head) {
+    static int keyOffset(int headSize, int head) {
         return head * headWords(headSize);
     }
 
@@ -294,7 +310,7 @@ public final class PagedCache {
      * Returns the offset in a page of one panel of a head's values, which has the layout [64 positions][64 head
      * dimensions].
      */
-    int valueOffset(int head, int panel) {
-        return keyOffset(head) + PAGE_SIZE * (headSize + panel * Kernels.PANEL);
+    static int valueOffset(int headSize, int head, int panel) {
+        return keyOffset(headSize, head) + PAGE_SIZE * (headSize + panel * Kernels.PANEL);
     }
 }

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.Block;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
@@ -14,6 +15,8 @@ import org.steelworks.core.spec.RopeSpec;
 final class Workspace {
     private record BufferKey(String purpose, long width) {}
 
+    private record RotaryKey(RopeSpec rope, int headSize) {}
+
     final ModelSpec spec;
     final PackedWeights weights;
     final PackedAdapter adapter;
@@ -21,9 +24,9 @@ final class Workspace {
 
     private final float gainOffset;
     private final List<Gating> gating;
-    private final List<PagedAttention> attention;
+    private final Map<AttentionSpec, List<PagedAttention>> attention = new HashMap<>();
     private final Map<BufferKey, Activations> buffers = new HashMap<>();
-    private final Map<RopeSpec, RotaryRows> rotaries = new HashMap<>();
+    private final Map<RotaryKey, RotaryRows> rotaries = new HashMap<>();
 
     Workspace(PackedWeights weights, PackedAdapter adapter, int threads) {
         this.spec = weights.spec();
@@ -32,7 +35,6 @@ final class Workspace {
         this.threads = new ComputeThreads(threads);
         this.gainOffset = spec.blocks().gainOffset();
         this.gating = perThread(Gating::new);
-        this.attention = perThread(() -> new PagedAttention(spec));
     }
 
     /** Creates an object for each thread. */
@@ -44,8 +46,10 @@ final class Workspace {
         return gating.get(thread);
     }
 
-    PagedAttention attention(int thread) {
-        return attention.get(thread);
+    /** Returns each thread's instance for these heads. */
+    List<PagedAttention> attention(AttentionSpec heads) {
+        return attention.computeIfAbsent(
+                heads, key -> perThread(() -> new PagedAttention(heads, (float) spec.attentionScale())));
     }
 
     /** Returns the buffer that all blocks use for this purpose and width. */
@@ -53,9 +57,8 @@ final class Workspace {
         return buffers.computeIfAbsent(new BufferKey(purpose, width), key -> new Activations(width));
     }
 
-    RotaryRows rotary(RopeSpec rope) {
-        return rotaries.computeIfAbsent(
-                rope, key -> new RotaryRows(rope, spec.attention().headSize()));
+    RotaryRows rotary(RopeSpec rope, int headSize) {
+        return rotaries.computeIfAbsent(new RotaryKey(rope, headSize), key -> new RotaryRows(rope, headSize));
     }
 
     /** Computes the angles of every RoPE for the rows of a pass. */

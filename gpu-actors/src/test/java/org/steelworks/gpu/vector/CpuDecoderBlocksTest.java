@@ -221,7 +221,7 @@ class CpuDecoderBlocksTest {
                             () -> layers.incrementAndGet() > 2))
                     .isInstanceOf(ComputeCancelled.class);
 
-            if (kind != BlockModels.WINDOWS) {
+            if (kind == BlockModels.DELTA_RULE || kind == BlockModels.CONVOLUTION) {
                 assertThatThrownBy(() -> feed(model, cache, ids, 120)).hasMessageContaining("cancelled");
                 assertThat(cache.reusableLength(100)).isEqualTo(80);
                 cache.copyPrefix(cache, 80);
