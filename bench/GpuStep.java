@@ -70,10 +70,10 @@ final class GpuStep {
     private static final int MACHINE_GPUS = 8;
 
     /** The calls whose fastest gives the host's time. */
-    private static final int TIMED_CALLS = 12;
+    private static final int TIMED_CALLS = 30;
 
     /** No further call is timed after this long. */
-    private static final long TIMING_NS = 2_000_000_000L;
+    private static final long TIMING_NS = 1_500_000_000L;
 
     /** The stand-in reads no weights, so they stay zero. */
     private static final StateSource ZEROS = new StateSource() {

@@ -46,7 +46,7 @@ public final class RolloutCount {
     private static final int WARM_UP_ROWS = 3000;
 
     /** Each repetition of the decoding step takes a position. */
-    private static final int SPARE_POSITIONS = 16;
+    private static final int SPARE_POSITIONS = 32;
 
     /** The standard deviation of the logits on which the sampling is timed. */
     private static final double LOGIT_DEVIATION = 3;

@@ -54,7 +54,7 @@ H800 = {
     "pcie_bytes_per_second": 200e9,
 }
 # A GPU's host is assumed to launch a decoding step of this model in transformers in the time that Qwen reports.
-# The same step is timed on the measuring CPU. On a 2 GHz Xeon it takes 54 ms, which gives a "host_speedup" of 3.2.
+# The same step is timed on the measuring CPU. The ratio of both times is the rate "host_speedup".
 HOST_MODEL = BENCH / "gpu_recipes/qwen3-0.6b/config.json"
 HOST_STEP_SECONDS = 0.017
 CARDS = {
