@@ -29,10 +29,11 @@ public final class RolloutTrial implements AutoCloseable {
             KernelLibrary library,
             ParameterTable table,
             TrainSpec.Precision precision,
+            Arithmetic arithmetic,
             int positions,
             StateSource source)
             throws IOException {
-        this.decoder = new SteelDecoder(library, table, precision, Arithmetic.NEWEST, positions);
+        this.decoder = new SteelDecoder(library, table, precision, arithmetic, positions);
         this.base = new ReferenceWeights(library, decoder, precision, BufferSource.PRIVATE);
         base.load(source);
         this.sampler = new RowSampler(decoder.placement(), table.spec().vocabSize(), library.threads());

@@ -7,7 +7,6 @@ import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
@@ -95,7 +94,7 @@ public final class ThroughputProbe {
         this.concurrency = train.device() == TrainSpec.Device.CUDA
                 ? 1
                 : Math.max(1, Math.min(Math.min(workers, MAX_CONCURRENT_PROBES), maxConcurrency));
-        this.times = measure(run, shape, concurrency);
+        this.times = measureConcurrently();
         this.generationSeconds = GenerationProbe.measure(run, workload, shape);
     }
 
@@ -129,13 +128,13 @@ public final class ThroughputProbe {
     /** Repeats a multi-threaded CPU measurement until it stops improving. While the JIT compiler or another program takes a core, a multi-threaded step can be several times slower. */
     public ThroughputProbe repeatUntilStable() {
         if (train.device() != TrainSpec.Device.CUDA && run.cluster().threadsPerWorker() > 1) {
-            times = times.fastestOfRepeats(() -> measure(run, shape, concurrency), MAX_REPEATS);
+            times = times.fastestOfRepeats(this::measureConcurrently, MAX_REPEATS);
         }
         return this;
     }
 
     /** Runs {@code concurrency} probes concurrently to simulate contention between workers, and returns their mean times. */
-    private static Times measure(RunSpec.Training run, BenchmarkShape shape, int concurrency) {
+    private Times measureConcurrently() {
         List<DeviceThread> devices = new ArrayList<>();
         try {
             while (devices.size() < concurrency) {
@@ -145,9 +144,9 @@ public final class ThroughputProbe {
             }
             List<CompletableFuture<Times>> others = devices.stream()
                     .skip(1)
-                    .map(device -> device.submit("measure steps", () -> measure(run, shape)))
+                    .map(device -> device.submit("measure steps", this::measure))
                     .toList();
-            Times first = devices.get(0).call("measure steps", () -> measure(run, shape));
+            Times first = devices.get(0).call("measure steps", this::measure);
             List<Times> all = Stream.concat(Stream.of(first), others.stream().map(CompletableFuture::join))
                     .toList();
             return new Times(
@@ -164,25 +163,25 @@ public final class ThroughputProbe {
         return all.stream().mapToDouble(seconds).average().orElseThrow();
     }
 
-    private static Times measure(RunSpec.Training run, BenchmarkShape shape) throws IOException, InterruptedException {
+    private Times measure() throws IOException, InterruptedException {
         ModelSpec model = run.model().spec();
         LayerType common = LayerSamples.commonestType(model);
         ModelSpec oneLayer = LayerSamples.ofType(model, common, 1, shape.smallVocab());
         int layers = deepProbeLayers(model);
         try (KernelLibrary library = KernelLibrary.open()) {
-            double oneLayerSeconds = seconds(library, run, shape, oneLayer, 1);
+            double oneLayerSeconds = seconds(library, oneLayer, 1);
             double deepSeconds =
-                    seconds(library, run, shape, LayerSamples.ofType(model, common, layers, shape.smallVocab()), 1);
+                    seconds(library, LayerSamples.ofType(model, common, layers, shape.smallVocab()), 1);
             Times times = new Times(
                     oneLayerSeconds,
                     oneLayerSeconds + (deepSeconds - oneLayerSeconds) / (layers - 1),
-                    seconds(library, run, shape, LayerSamples.ofType(model, common, 1, shape.largeVocab()), 1),
-                    seconds(library, run, shape, oneLayer, 2));
+                    seconds(library, LayerSamples.ofType(model, common, 1, shape.largeVocab()), 1),
+                    seconds(library, oneLayer, 2));
             Map<LayerType, Double> extraSeconds = new EnumMap<>(Map.of(common, 0.0));
             for (LayerType type : LayerSamples.counts(model).keySet()) {
                 if (type != common) {
                     ModelSpec other = LayerSamples.ofType(model, type, 1, shape.smallVocab());
-                    extraSeconds.put(type, seconds(library, run, shape, other, 1) - oneLayerSeconds);
+                    extraSeconds.put(type, seconds(library, other, 1) - oneLayerSeconds);
                 }
             }
             return times.withSlowerLayers(LayerSamples.mean(model, extraSeconds::get));
@@ -205,14 +204,13 @@ public final class ThroughputProbe {
         return (int) Math.max(2, Math.min(affordableLayers, Math.min(MAX_LAYERS, model.layers())));
     }
 
-    private static double seconds(
-            KernelLibrary library, RunSpec.Training run, BenchmarkShape shape, ModelSpec model, int leaves)
+    private double seconds(KernelLibrary library, ModelSpec model, int leaves)
             throws IOException, InterruptedException {
-        TrainSpec train = studentAlone(run.train()).withBatch(leaves * shape.sequences(), shape.sequences());
-        RunSetup setup = new RunSetup(new RunId("pace"), model, train, shape.length(), "", "", 1, 0);
-        SplittableRandom random = new SplittableRandom(SEED);
-        int[] tokens = random.ints((long) shape.sequences() * (shape.length() + 1), 0, model.vocabSize())
-                .toArray();
+        TrainSpec probe = studentAlone(run.train()).withBatch(leaves * shape.sequences(), shape.sequences());
+        ProbeRows rows = ProbeRows.of(run, workload, shape);
+        RunSetup setup = new RunSetup(new RunId("pace"), model, probe, shape.length(), "", "", 1, 0, rows.objective())
+                .withArithmetic(workload.arithmetic());
+        int[] tokens = rows.tokens(model.vocabSize(), SEED);
         RepeatingWeights weights = new RepeatingWeights(ParameterTable.of(model), SEED);
         // Only a GPU needs its self-test here, which chooses its kernels.
         try (RunDevice device = train.device() == TrainSpec.Device.CUDA
