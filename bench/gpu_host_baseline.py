@@ -4,6 +4,7 @@ Argument: the config.json of a Qwen3 model. The step has one row, in bf16. The s
 time is the host's.
 """
 
+import os
 import sys
 import time
 
@@ -14,6 +15,8 @@ STEPS = 30
 
 
 def main() -> None:
+    # Users of transformers do not set this variable, with which libtorch takes much longer to launch a product.
+    os.environ.pop("CUBLAS_WORKSPACE_CONFIG", None)
     torch.set_default_dtype(torch.bfloat16)
     with torch.device("cuda"):
         model = Qwen3ForCausalLM(Qwen3Config.from_json_file(sys.argv[1])).eval()

@@ -16,7 +16,8 @@ namespace {
 // Operators that do not read their first operand, and operators that touch only its indexed elements.
 const std::set<std::string> OVERWRITING = {"aten::copy_", "aten::fill_", "aten::zero_"};
 const std::set<std::string> GATHERING = {"aten::gather", "aten::index_select"};
-const std::set<std::string> SCATTERING = {"aten::_index_put_impl_", "aten::scatter_add_"};
+const std::set<std::string> SCATTERING = {"aten::_index_put_impl_", "aten::scatter_", "aten::scatter_add_",
+                                          "aten::scatter_reduce_"};
 
 // Launches of this thread that belong to operators which have ended.
 thread_local long attributed = 0;

@@ -83,6 +83,13 @@ def attention_over_pool(self, queries: Tensor, pool: Tensor, bounds: Tensor, G: 
     return out
 
 
+# Writes the first rows of `new_RKE` to the positions `ends` [n, 1, 1], which differ and are on the device.
+# The maximum of one value is that value. Unlike an indexed copy, it sorts no indices in deterministic mode.
+def pool_scatter(self, pool: Tensor, new_RKE: Tensor, ends: Tensor) -> Tensor:
+    index = ends.expand(-1, pool.size(1), pool.size(2))
+    return pool.scatter_reduce_(0, index, new_RKE, "amax", include_self=False)
+
+
 # Adds each row's key and value to the pool, and attends. `states` is the pool, its bounds, and where each row writes.
 # A window needs no mask, because its range of the pool has exactly the keys that the query sees.
 def attention_step(self, inputs: List[Tensor], states: List[Tensor], scale: float) -> Tensor:
@@ -90,7 +97,7 @@ def attention_step(self, inputs: List[Tensor], states: List[Tensor], scale: floa
     pool, bounds, ends = states
     R, K, E = k.size(0), k.size(2), k.size(3)
     G = q.size(2) // K
-    filled = self.pool_append(pool, torch.cat([k, v], dim=2), ends)
+    filled = self.pool_scatter(pool, torch.cat([k, v], dim=2).view(R, 2 * K, E), ends)
     # Treat the query heads of each key/value head as query positions, so that each key is read once.
     grouped = q.reshape(R, K, G, E).transpose(1, 2).reshape(R * G, K, E)
     out = self.attention_over_pool(grouped, filled, bounds, G, scale)
@@ -98,7 +105,7 @@ def attention_step(self, inputs: List[Tensor], states: List[Tensor], scale: floa
     return u * torch.sigmoid(gate) if gate.numel() != 0 else u
 
 
-# Runs a mixer on one token of each row. See block_forward for the arguments.
+# Runs a block on one token of each row. See block_forward for the arguments. Only a mixer has states.
 # Returns the block's output, and then the stacks that replace `states`. Attention has none.
 # A layer that reads keys gets the pool of their source, and writes the same values to the same place again.
 def block_step(
@@ -114,7 +121,7 @@ def block_step(
     sin: Tensor,
     query_scale: Tensor,
     carried: Tensor,
-    states: List[Tensor],
+    states: Optional[List[Tensor]] = None,
 ) -> List[Tensor]:
     dims, plan = self.to_ints(layout), self.to_ints(block_plan)
     R = h_R1D.size(0)
@@ -123,7 +130,9 @@ def block_step(
     z = self.block_project(x_RD, weights, adapter, plan, False, factors, dims)[0].view(R, 1, -1)
     z = self.with_carried(z, carried)
     own = self.block_part(small, plan, CORE_PARAMETERS)
-    if plan[CORE_KIND] == ATTENTION:
+    if states is None:
+        results = [self.gated_mlp_core(z, plan)]
+    elif plan[CORE_KIND] == ATTENTION:
         inputs = self.attention_inputs(z, own, [cos, sin, query_scale], plan, factors, dims)
         results = [self.attention_step(inputs, states, float(factors[ATTENTION_SCALE]))]
     elif plan[CORE_KIND] == CONVOLUTION:

@@ -1,4 +1,4 @@
-# Parts of a layer on their own, which steel doctor --gpu times. Training calls none of these kernels.
+# Parts of a layer on their own, which steel doctor --gpu times. No result of a run depends on these kernels.
 # Names and shapes are those of layer.ts. timing_products has N rows, K input and O output features.
 
 

@@ -1,5 +1,6 @@
 package org.steelworks.gpu.cache;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -8,6 +9,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.plan.DecodingPlan;
 import org.steelworks.gpu.tensor.DeviceTensor;
@@ -200,13 +203,14 @@ public final class StatePool extends BlockStore {
         }
         KvPool pool = poolOf(home);
         List<KvCache> used = caches.stream().map(cache -> rangeOf(cache, home)).toList();
-        long[] writeOffsets = new long[used.size()];
+        ByteBuffer writeOffsets = AlignedBuffers.allocate(DType.I64, used.size());
         for (int row = 0; row < used.size(); row++) {
             KvCache range = used.get(row);
-            writeOffsets[row] = (long) pool.offsetOf(range) + (caches.get(row).length() % range.capacity());
+            long offset = (long) pool.offsetOf(range) + (caches.get(row).length() % range.capacity());
+            writeOffsets.putLong(row * Long.BYTES, offset);
         }
         DeviceTensor bounds = scope.own(pool.bounds(used, rows, 1));
-        DeviceTensor ends = scope.own(library.memory().integers(writeOffsets));
+        DeviceTensor ends = scope.own(library.toDevice(writeOffsets, DType.I64, used.size(), 1, 1));
         return index -> List.of(pool.layer(index), bounds, ends);
     }
 

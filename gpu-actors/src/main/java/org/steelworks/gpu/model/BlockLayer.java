@@ -268,17 +268,20 @@ final class BlockLayer implements Layer {
 
         /** Runs the layer on one token of each row, whose states are stacked. The caller owns the output. */
         DeviceTensor step(DeviceTensor h, KvStore.Arguments cached) {
-            List<DeviceTensor> arguments = new ArrayList<>(arguments(MIXER, h));
-            arguments.set(arguments.size() - 1, carriedInput(MIXER));
-            List<DeviceTensor> results = handOn(
-                    MIXER,
-                    library.kernel("block_step")
-                            .callAllWithList(
-                                    scope,
-                                    cached.caches().apply(spec.keySource(layer)),
-                                    arguments.toArray(DeviceTensor[]::new)));
+            List<DeviceTensor> results = step(MIXER, h, cached.caches().apply(spec.keySource(layer)));
             store(results.subList(1, results.size()), cached);
-            return finishWithoutGrad(results.get(0));
+            DeviceTensor out = results.get(0);
+            for (int block = MLP; block < plans.get(layer).size(); block++) {
+                out = step(block, out, List.of()).get(0);
+            }
+            return output(out);
+        }
+
+        private List<DeviceTensor> step(int block, DeviceTensor h, List<DeviceTensor> states) {
+            DeviceTensor[] arguments = arguments(block, h).toArray(DeviceTensor[]::new);
+            // A step has no spans.
+            arguments[arguments.length - 1] = carriedInput(block);
+            return handOn(block, library.kernel("block_step").callAllWithList(scope, states, arguments));
         }
 
         /** Runs the layer on tokens that continue cached sequences. The caller owns the output. */
@@ -339,11 +342,7 @@ final class BlockLayer implements Layer {
         /** Frees what the mixer saved, and runs the other blocks. The caller owns the layer's output. */
         DeviceTensor finishWithoutGrad(Call mixer) {
             closeSaved(mixer);
-            return finishWithoutGrad(mixer.out());
-        }
-
-        private DeviceTensor finishWithoutGrad(DeviceTensor mixed) {
-            DeviceTensor h = mixed;
+            DeviceTensor h = mixer.out();
             for (int block = MLP; block < plans.get(layer).size(); block++) {
                 Call call = forward(block, h, List.of());
                 closeSaved(call);

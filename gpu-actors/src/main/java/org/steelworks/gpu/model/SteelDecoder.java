@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.DistillSpec;
@@ -16,6 +17,7 @@ import org.steelworks.gpu.cache.KvStore;
 import org.steelworks.gpu.cache.SeparateCaches;
 import org.steelworks.gpu.cache.StateCaches;
 import org.steelworks.gpu.cache.StatePool;
+import org.steelworks.gpu.kernel.CublasVariable;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.objective.TokenObjective;
@@ -51,6 +53,7 @@ public final class SteelDecoder implements AutoCloseable {
     private final Network network;
     private final DecodingPlan decoding;
     private final KvStore kvStore;
+    private final CublasVariable cublasVariable;
 
     /**
      * @param precision the matmul precision. Master weights, gradients and the residual stream are always fp32.
@@ -83,6 +86,7 @@ public final class SteelDecoder implements AutoCloseable {
                     });
         }
         this.network = new Network(library, table, precision, arithmetic);
+        this.cublasVariable = new CublasVariable(library);
         TrainSpec.Device device = placement() == Placement.CUDA ? TrainSpec.Device.CUDA : TrainSpec.Device.CPU;
         this.decoding = new DecodingPlan(table.spec(), device, precision, cachedPositions);
         if (decoding.stacksStates() && arithmetic.batchesSpans()) {
@@ -401,16 +405,18 @@ public final class SteelDecoder implements AutoCloseable {
             positions[row] = caches.get(row).length();
         }
         Cancellation cancellation = new Cancellation(cancelled);
-        try (TensorScope scope = new TensorScope();
-                DeviceTensor h = forwardWithCache(
-                        Arrays.copyOf(ids, rows),
-                        weights,
-                        caches,
-                        kvStore.stepArguments(caches, rows, scope),
-                        network.positionInfoAt(decoding.usesGeneralBlock(), positions, scope),
-                        rows,
-                        cancellation)) {
-            nextTokenLogits(h, weights, out, cancellation);
+        try (TensorScope scope = new TensorScope()) {
+            Supplier<DeviceTensor> layers = () -> forwardWithCache(
+                    Arrays.copyOf(ids, rows),
+                    weights,
+                    caches,
+                    kvStore.stepArguments(caches, rows, scope),
+                    network.positionInfoAt(decoding.usesGeneralBlock(), positions, scope),
+                    rows,
+                    cancellation);
+            // The other stores keep the variable, because stored runs and evaluations need their bits.
+            DeviceTensor h = kvStore instanceof StatePool ? cublasVariable.hiddenDuring(layers) : layers.get();
+            nextTokenLogits(scope.own(h), weights, out, cancellation);
         }
     }
 

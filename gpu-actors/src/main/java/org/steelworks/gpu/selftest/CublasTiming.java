@@ -2,6 +2,7 @@ package org.steelworks.gpu.selftest;
 
 import com.sun.jna.NativeLibrary;
 import java.util.Optional;
+import org.steelworks.gpu.kernel.CublasVariable;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -16,8 +17,6 @@ import org.steelworks.gpu.tensor.TensorScope;
  * @param withVariable the seconds of a product, as runs compute it
  */
 public record CublasTiming(double withVariable, double withoutVariable) {
-    public static final String VARIABLE = "CUBLAS_WORKSPACE_CONFIG";
-
     /** The shape of a LoRA matrix, whose product takes less time than its launch. */
     private static final int ROWS = 256;
 
@@ -33,7 +32,7 @@ public record CublasTiming(double withVariable, double withoutVariable) {
     public static CublasTiming measure(KernelLibrary gpu) {
         double withVariable = seconds(gpu);
         NativeLibrary libc = NativeLibrary.getInstance("c");
-        libc.getFunction("unsetenv").invokeInt(new Object[] {VARIABLE});
+        libc.getFunction("unsetenv").invokeInt(new Object[] {CublasVariable.NAME});
         // Another thread gets a new handle, in case cuBLAS reads the variable only for that.
         try (DeviceThread other = DeviceThread.start(Placement.CUDA, DeviceSettings.DEFAULT)) {
             return new CublasTiming(withVariable, other.call("time products", () -> {
@@ -42,8 +41,8 @@ public record CublasTiming(double withVariable, double withoutVariable) {
                 }
             }));
         } finally {
-            Optional.ofNullable(System.getenv(VARIABLE))
-                    .ifPresent(value -> libc.getFunction("setenv").invokeInt(new Object[] {VARIABLE, value, 1}));
+            Optional.ofNullable(System.getenv(CublasVariable.NAME)).ifPresent(value -> libc.getFunction("setenv")
+                    .invokeInt(new Object[] {CublasVariable.NAME, value, 1}));
         }
     }
 

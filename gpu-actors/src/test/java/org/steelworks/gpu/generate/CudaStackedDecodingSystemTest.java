@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
@@ -37,6 +38,7 @@ import org.steelworks.gpu.fixture.BlockModels;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.StandIn;
 import org.steelworks.gpu.fixture.TinyModels;
+import org.steelworks.gpu.kernel.CublasVariable;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.MicroBatch;
 import org.steelworks.gpu.model.SteelDecoder;
@@ -285,6 +287,8 @@ class CudaStackedDecodingSystemTest {
     @ExtendWith(StandIn.OnlyCounting.class)
     void launchesDoNotGrowWithTheRows(TrainSpec.Precision precision) {
         withWide(precision, Arithmetic.NEWEST, model -> {
+            // A decoder's first step also allocates the workspace of cuBLAS.
+            launches(model, 1);
             long[] few = launches(model, 8);
             long[] many = launches(model, 64);
 
@@ -299,6 +303,24 @@ class CudaStackedDecodingSystemTest {
     void aRunOfAnEarlierReleaseStillDecodesEachRowByItself() {
         withWide(BF16_MIXED, Arithmetic.V6, model -> assertThat(launches(model, 64)[1])
                 .isGreaterThan(4 * launches(model, 8)[1]));
+    }
+
+    /** The variable slows each product, but sets the workspace on which the bits of stored runs may depend. */
+    @ParameterizedTest
+    @CsvSource({"V6, :4096:8", "V7,"})
+    @ExtendWith(StandIn.OnlyCounting.class)
+    void onlyANewRunDecodesWithoutTheVariableOfCublas(Arithmetic arithmetic, String expected) {
+        withWide(BF16_MIXED, arithmetic, model -> {
+            List<String> seen = new ArrayList<>();
+            try (KvCache cache = model.decoder.cache(1)) {
+                model.decoder.decodeStep(new int[1], model.weights, List.of(cache), 1, model.logits(1), () -> {
+                    seen.add(StandIn.variable(CublasVariable.NAME));
+                    return false;
+                });
+            }
+
+            assertThat(seen.subList(0, WIDE.layers())).containsOnly(new String[] {expected});
+        });
     }
 
     /** Returns the launches of a step that all rows join, of the next one, and of one that half of them leave. */

@@ -14,6 +14,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.kernel.CublasVariable;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
@@ -152,7 +153,7 @@ public final class GpuCheck {
                         Locale.ROOT,
                         "a small product takes %.0f µs with %s, which runs need, and %.0f µs without it",
                         1e6 * timing.withVariable(),
-                        CublasTiming.VARIABLE,
+                        CublasVariable.NAME,
                         1e6 * timing.withoutVariable()));
     }
 

@@ -65,7 +65,13 @@ final class GenerationProbe {
      *
      * @param perMicroBatch the number of such batches in a micro-batch
      */
-    private record Batch(int rows, double perMicroBatch, int promptTokens, int answerTokens, Sampling sampling, Arithmetic arithmetic) {
+    private record Batch(
+            int rows,
+            double perMicroBatch,
+            int promptTokens,
+            int answerTokens,
+            Sampling sampling,
+            Arithmetic arithmetic) {
         static Batch of(RunSpec.Training run, Workload workload) {
             boolean cuda = run.train().device() == TrainSpec.Device.CUDA;
             Workload.Sampled sampled = workload.sampled();
@@ -77,7 +83,8 @@ final class GenerationProbe {
                         sampled.answers() / rows,
                         sampled.promptTokens(),
                         sampled.answerTokens(),
-                        new Sampling(temperature, 0, 1, 1, SEED), workload.arithmetic());
+                        new Sampling(temperature, 0, 1, 1, SEED),
+                        workload.arithmetic());
             }
             ObjectiveSpec.Grpo grpo = run.objective().grpo();
             // a GPU generates for all prompts of a micro-batch at once
@@ -87,7 +94,8 @@ final class GenerationProbe {
                     (double) run.train().microBatch() / prompts,
                     grpo.promptTokens(),
                     grpo.newTokens(),
-                    new Sampling(grpo.temperature(), 0, grpo.topP(), 1, SEED), workload.arithmetic());
+                    new Sampling(grpo.temperature(), 0, grpo.topP(), 1, SEED),
+                    workload.arithmetic());
         }
     }
 
@@ -154,7 +162,12 @@ final class GenerationProbe {
         ParameterTable table = ParameterTable.of(model);
         int positions = Math.max(run.data().sequenceLength(), MAX_PROMPT_TOKENS + LONG_RUN_TOKENS);
         try (RolloutTrial trial = new RolloutTrial(
-                library, table, run.train().precision(), batch.arithmetic(), positions, new RepeatingWeights(table, SEED))) {
+                library,
+                table,
+                run.train().precision(),
+                batch.arithmetic(),
+                positions,
+                new RepeatingWeights(table, SEED))) {
             return secondsPerToken(tokens -> trial.generate(prompt, batch.sampling(), batch.rows(), tokens));
         }
     }

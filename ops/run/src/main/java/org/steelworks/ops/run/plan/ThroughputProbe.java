@@ -170,8 +170,7 @@ public final class ThroughputProbe {
         int layers = deepProbeLayers(model);
         try (KernelLibrary library = KernelLibrary.open()) {
             double oneLayerSeconds = seconds(library, oneLayer, 1);
-            double deepSeconds =
-                    seconds(library, LayerSamples.ofType(model, common, layers, shape.smallVocab()), 1);
+            double deepSeconds = seconds(library, LayerSamples.ofType(model, common, layers, shape.smallVocab()), 1);
             Times times = new Times(
                     oneLayerSeconds,
                     oneLayerSeconds + (deepSeconds - oneLayerSeconds) / (layers - 1),
