@@ -58,13 +58,16 @@ class DistillSizesTest {
             LayerModels.of(LayerType.LINEAR_ATTENTION, LayerType.SLIDING_ATTENTION).toBuilder()
                     .tokenIds(-1, END)
                     .build();
+    private static final ModelSpec CAPPED =
+            LayerModels.carried().toBuilder().tokenIds(-1, END).build();
 
     /** The students, teachers and losses. Each has its own path through the kernels of the head. */
     enum Lesson {
         FORWARD_KL_OF_A_LARGER_VOCABULARY,
         JENSEN_SHANNON_OF_A_SMALLER_VOCABULARY,
         MOVED_ENDS_WITH_AN_ADAPTER,
-        MOVED_ENDS_WITH_THE_REVERSE_KL;
+        MOVED_ENDS_WITH_THE_REVERSE_KL,
+        CAPPED_LOGITS_OF_BOTH_MODELS;
 
         ModelSpec student() {
             return switch (this) {
@@ -72,6 +75,7 @@ class DistillSizesTest {
                 case JENSEN_SHANNON_OF_A_SMALLER_VOCABULARY -> TinyModels.tied(HYBRID);
                 case MOVED_ENDS_WITH_AN_ADAPTER -> LLAMA.withLora(LoraSpec.allLinear(LLAMA, 2, 3));
                 case MOVED_ENDS_WITH_THE_REVERSE_KL -> TinyModels.tied(LLAMA);
+                case CAPPED_LOGITS_OF_BOTH_MODELS -> CAPPED;
             };
         }
 
@@ -84,6 +88,7 @@ class DistillSizesTest {
                     spec(HYBRID, VOCABULARY - 4, 0.3, onPolicy).withTeacherEnds(TEACHER_ENDS);
                 case MOVED_ENDS_WITH_THE_REVERSE_KL ->
                     spec(HYBRID, VOCABULARY + 6, 1, onPolicy).withTeacherEnds(TEACHER_ENDS);
+                case CAPPED_LOGITS_OF_BOTH_MODELS -> spec(TinyModels.tied(CAPPED), VOCABULARY + 6, 0.3, onPolicy);
             };
         }
 
@@ -136,7 +141,9 @@ class DistillSizesTest {
 
         withRun(setup(lesson, RunKind.SFT, 0), run -> {
             for (int targets : new int[] {1, 2, 15, 16, 17, 33, ROW - 1}) {
-                List<int[]> alone = List.of(example(1, targets));
+                // A lone key has no gradient, and this model's kernels give rounding errors instead of zeros.
+                int prompt = targets == 1 && lesson == Lesson.CAPPED_LOGITS_OF_BOTH_MODELS ? 2 : 1;
+                List<int[]> alone = List.of(example(prompt, targets));
                 run.check(targets + " targets", Examples.padded(ROW, alone), alone);
             }
             run.check("shared prefix", Examples.padded(ROW, shared), shared);
@@ -178,7 +185,8 @@ class DistillSizesTest {
     @CsvSource({
         "FORWARD_KL_OF_A_LARGER_VOCABULARY, 1",
         "JENSEN_SHANNON_OF_A_SMALLER_VOCABULARY, 0.5",
-        "MOVED_ENDS_WITH_AN_ADAPTER, 0.5"
+        "MOVED_ENDS_WITH_AN_ADAPTER, 0.5",
+        "CAPPED_LOGITS_OF_BOTH_MODELS, 0.5"
     })
     void shouldSumThePassesOfSampledAnswers(Lesson lesson, double onPolicy) {
         List<List<int[]>> rows = List.of(

@@ -58,6 +58,12 @@ class PreferenceSizesTest {
             .blocks(BlockSpec.STANDARD)
             .build();
 
+    enum Base {
+        STANDARD,
+        GENERAL,
+        CARRIED
+    }
+
     private final Random random = new Random(1);
 
     private int[] tokens(int count) {
@@ -79,16 +85,21 @@ class PreferenceSizesTest {
         return weights;
     }
 
-    private static ModelSpec model(boolean general, boolean lora) {
-        ModelSpec base = general ? HYBRID : LLAMA;
-        return lora ? base.withLora(LoraSpec.allLinear(base, 2, 1)) : base;
+    private static ModelSpec model(Base base, boolean lora) {
+        ModelSpec spec =
+                switch (base) {
+                    case STANDARD -> LLAMA;
+                    case GENERAL -> HYBRID;
+                    case CARRIED -> LayerModels.carried();
+                };
+        return lora ? spec.withLora(LoraSpec.allLinear(spec, 2, 1)) : spec;
     }
 
     /** A computed reference takes one pass with 2,105 targets. Stored references take a pass for each pair. */
     @ParameterizedTest
-    @CsvSource({"false, false, false", "true, true, false", "true, false, true"})
-    void shouldTrainDpoOnLongPairs(boolean general, boolean lora, boolean stored) {
-        ModelSpec spec = model(general, lora);
+    @CsvSource({"STANDARD, false, false", "GENERAL, true, false", "GENERAL, false, true", "CARRIED, false, false"})
+    void shouldTrainDpoOnLongPairs(Base base, boolean lora, boolean stored) {
+        ModelSpec spec = model(base, lora);
         ObjectiveSpec.Dpo dpo = new ObjectiveSpec.Dpo(0.5, 0.1, true, 0.2, "", !stored);
         PlainModel plain = PlainModel.of(spec);
         PlainModel plainReference = new PlainModel(reference(spec), reference(spec));
@@ -141,9 +152,9 @@ class PreferenceSizesTest {
 
     /** Each of three groups takes a pass. The second has 2,100 targets, and the third has equal rewards. */
     @ParameterizedTest
-    @CsvSource({"false, false, TOKEN", "true, true, SEQUENCE"})
-    void shouldTrainGrpoOnLongAnswers(boolean general, boolean lora, ObjectiveSpec.Mean mean) {
-        ModelSpec spec = model(general, lora);
+    @CsvSource({"STANDARD, false, TOKEN", "GENERAL, true, SEQUENCE", "CARRIED, true, TOKEN"})
+    void shouldTrainGrpoOnLongAnswers(Base base, boolean lora, ObjectiveSpec.Mean mean) {
+        ModelSpec spec = model(base, lora);
         List<int[]> prompts = List.of(tokens(1), tokens(70), tokens(5));
         List<List<Answer>> answers = List.of(
                 answers(1, 65, 2, 9, 64, 3, 1),

@@ -57,10 +57,10 @@ class MuonWorkersTest {
         assertSurvivesKills(new RunSetup(new RunId("cores"), TinyModels.withAllCores(), train, 70, "", "", 1000, 0), 2);
     }
 
-    /** These models add the norm places, gates, multipliers and fused projections. */
+    /** These models add the norm places, gates, multipliers, fused projections and carried tensors. */
     @Tag("long")
     @ParameterizedTest
-    @CsvSource({"DELTA_RULE, true", "WINDOWS, false", "CONVOLUTION, true"})
+    @CsvSource({"DELTA_RULE, true", "WINDOWS, false", "CONVOLUTION, true", "CARRIED, true", "CARRIED, false"})
     void allOptionsOfTheGeneralBlockAreBitIdenticalUnderKills(BlockModels model, boolean muon) throws Exception {
         TrainSpec train =
                 MuonSetups.train(muon ? MuonSpec.DEFAULT : null, TrainSpec.Precision.FP32, TrainSpec.Device.CPU);

@@ -10,6 +10,8 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,6 +22,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.checkpoint.format.SafetensorsHeader;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.checkpoint.store.SafetensorsReader;
 import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.cli.SteelProcess;
 import org.steelworks.ops.testkit.TinyModel;
@@ -47,6 +52,13 @@ class GeneralBlockSystemTest {
     private static final String LFM3 =
             """
             "model_type": "lfm3", "layer_types": ["conv", "sliding_attention", "full_attention"], "sliding_window": 16
+            """;
+
+    private static final String GEMMA4 =
+            """
+            "model_type": "gemma4_text", "layer_types": ["sliding_attention", "full_attention", "full_attention"],
+            "sliding_window": 16, "global_head_dim": 32, "num_kv_shared_layers": 1, "use_double_wide_mlp": true,
+            "hidden_size_per_layer_input": 8, "vocab_size_per_layer_input": 512, "final_logit_softcapping": 30
             """;
 
     @TempDir
@@ -81,9 +93,9 @@ class GeneralBlockSystemTest {
                 folder.resolve("shards"));
     }
 
-    /** Together, these two families have every core. */
+    /** Together, these families have every core. */
     @ParameterizedTest
-    @ValueSource(strings = {QWEN3_5, LFM3})
+    @ValueSource(strings = {QWEN3_5, LFM3, GEMMA4})
     void aFamilyGoesThroughEveryKindOfRun(String family) throws Exception {
         pretrainAndAdapt(family);
 
@@ -137,6 +149,11 @@ class GeneralBlockSystemTest {
         assertThat(Steel.metric(pretrained, 1, "loss")).isCloseTo(Math.log(512), within(0.3));
         assertLearns(pretrained);
         Steel.ok("export", pretrained, "--out", folder.resolve("base"));
+        if (family.equals(GEMMA4)) {
+            assertThat(firstValue(folder.resolve("base"), "model.layers.1.layer_scalar"))
+                    .as("a buffer is neither trained nor decayed")
+                    .isOne();
+        }
 
         Path adapted = train(
                 "sft",
@@ -152,6 +169,16 @@ class GeneralBlockSystemTest {
         assertThat(generate(merged)).isNotEmpty().isEqualTo(generate(adapted));
         assertServesAsItGenerates(merged);
         assertAdaptsInFourBits(adapted);
+    }
+
+    private static float firstValue(Path model, String tensor) throws IOException {
+        try (SafetensorsReader reader = SafetensorsReader.open(new DirectoryStore(model), "model.safetensors")) {
+            SafetensorsHeader.Entry entry = reader.header().find(tensor);
+            assertThat(entry.bytes()).isEqualTo(Float.BYTES);
+            ByteBuffer bytes = ByteBuffer.allocate(Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+            reader.read(entry, 0, bytes);
+            return bytes.getFloat(0);
+        }
     }
 
     private void assertAdaptsInFourBits(Path unquantized) throws IOException {
