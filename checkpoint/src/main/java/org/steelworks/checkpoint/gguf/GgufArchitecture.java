@@ -1,5 +1,6 @@
 package org.steelworks.checkpoint.gguf;
 
+import java.util.stream.IntStream;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.checkpoint.format.FormatException;
@@ -127,12 +128,18 @@ public final class GgufArchitecture {
 
     void writeMetadata(GgufHeader header) {
         String name = name();
-        AttentionSpec attention = spec.attention();
+        AttentionSpec attention = spec.attentionOf(LayerType.FULL_ATTENTION);
         header.putUint32(name + ".vocab_size", spec.vocabSize());
         header.putUint32(name + ".block_count", spec.layers());
         header.putUint32(name + ".context_length", contextLength());
         header.putUint32(name + ".embedding_length", spec.hiddenSize());
-        header.putUint32(name + ".feed_forward_length", spec.feedForward().innerSize());
+        List<Integer> innerSizes =
+                IntStream.range(0, spec.layers()).mapToObj(spec::innerSizeOf).toList();
+        if (innerSizes.stream().distinct().count() == 1) {
+            header.putUint32(name + ".feed_forward_length", innerSizes.get(0));
+        } else {
+            header.putIntegers(name + ".feed_forward_length", innerSizes);
+        }
         header.putUint32(name + ".attention.head_count", attention.heads());
         if (spec.hasLayer(LayerType.CONV)) {
             // llama.cpp recognizes a convolution layer by its lack of heads
@@ -160,6 +167,23 @@ public final class GgufArchitecture {
         if (spec.hasLayer(LayerType.LINEAR_ATTENTION)) {
             writeDeltaRule(header);
         }
+        if (mapping.has(Feature.LAYER_SIZES)) {
+            writeLayerSizes(header);
+        }
+    }
+
+    private void writeLayerSizes(GgufHeader header) {
+        String name = name();
+        BlockSpec.SharedKeys shared = spec.blocks().sharedKeys();
+        BlockSpec.LayerInputs inputs = spec.blocks().layerInputs();
+        int headSize = spec.attentionOf(LayerType.SLIDING_ATTENTION).headSize();
+        header.putUint32(name + ".attention.key_length_swa", headSize);
+        header.putUint32(name + ".attention.value_length_swa", headSize);
+        header.putUint32(name + ".rope.dimension_count_swa", headSize);
+        header.putUint32(name + ".attention.shared_kv_layers", shared == null ? 0 : shared.layers());
+        header.putUint32(name + ".embedding_length_per_layer_input", inputs == null ? 0 : inputs.size());
+        // Without this key, llama.cpp caps at 30.
+        header.putFloat(name + ".final_logit_softcapping", spec.blocks().logitCap());
     }
 
     private void writeDeltaRule(GgufHeader header) {

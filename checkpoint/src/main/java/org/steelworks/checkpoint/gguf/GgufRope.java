@@ -26,7 +26,7 @@ record GgufRope(ModelSpec spec, GgufMapping mapping) {
     /** Reports each setting, with whether llama.cpp would compute it differently. */
     void check(BiConsumer<Boolean, String> refuseIf) {
         RopeSpec rope = spec.rope();
-        int headSize = spec.attention().headSize();
+        int headSize = headSize();
         boolean supported =
                 switch (rope.scaling()) {
                     case NONE, LINEAR, YARN -> true;
@@ -146,7 +146,11 @@ record GgufRope(ModelSpec spec, GgufMapping mapping) {
     }
 
     private int rotarySize() {
-        return spec.rope().rotarySize(spec.attention().headSize());
+        return spec.rope().rotarySize(headSize());
+    }
+
+    private int headSize() {
+        return spec.attentionOf(LayerType.FULL_ATTENTION).headSize();
     }
 
     private boolean hasRope() {

@@ -18,6 +18,7 @@ public sealed interface GgufSegmentation {
      *
      * @param scores one for each token
      * @param spacePrefix whether a space is added at the start of a text and after each added token
+     * @param merges the merges for programs that use them instead of the scores, or none
      */
-    record SentencePiece(List<Float> scores, boolean spacePrefix) implements GgufSegmentation {}
+    record SentencePiece(List<Float> scores, boolean spacePrefix, List<String> merges) implements GgufSegmentation {}
 }

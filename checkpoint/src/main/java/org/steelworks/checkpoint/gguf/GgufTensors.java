@@ -1,5 +1,6 @@
 package org.steelworks.checkpoint.gguf;
 
+import org.steelworks.checkpoint.huggingface.JoinedEmbeddings;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -26,6 +27,7 @@ final class GgufTensors {
     private final ModelSpec spec;
     private final GgufMapping mapping;
     private final ParameterTable table;
+    private final JoinedEmbeddings joined;
     private final WeightSource weights;
     private final int chunkElements;
     private final Set<String> matrices = new HashSet<>();
@@ -35,7 +37,8 @@ final class GgufTensors {
         this.spec = architecture.spec();
         this.mapping = architecture.mapping();
         this.table = ParameterTable.of(spec);
-        this.weights = weights;
+        this.joined = new JoinedEmbeddings(table);
+        this.weights = joined.joining(weights);
         this.chunkElements = chunkElements;
     }
 
@@ -78,7 +81,17 @@ final class GgufTensors {
             for (Block block : Block.of(spec, layer)) {
                 addBlock(layer, block);
             }
+            if (spec.blocks().has(ModuleRole.LAYER_SCALAR)) {
+                String name = LoraSpec.module(layer, spec.blocks().name(ModuleRole.LAYER_SCALAR));
+                tensors.add(
+                        whole("blk." + layer + "." + mapping.name(ModuleRole.LAYER_SCALAR) + WEIGHT, table.find(name)));
+            }
         }
+        joined.matrix().ifPresent(embeddings -> {
+            tensors.add(rows(TensorTypeRule.LAYER_EMBEDDINGS, embeddings, 0, spec.vocabSize()));
+            tensors.add(whole(TensorTypeRule.CONTEXT_PROJECTION, table.find(ParameterTable.CONTEXT_PROJECTION)));
+            tensors.add(gain(whole("per_layer_proj_norm.weight", table.find(ParameterTable.CONTEXT_GAIN))));
+        });
     }
 
     private void addBlock(int layer, Block block) {

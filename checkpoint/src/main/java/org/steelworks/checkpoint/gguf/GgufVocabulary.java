@@ -68,6 +68,9 @@ public record GgufVocabulary(
             writeTokens(header, "llama", "default");
             header.putFloats(PREFIX + "scores", sentencePiece.scores());
             header.putBoolean(PREFIX + "add_space_prefix", sentencePiece.spacePrefix());
+            if (!sentencePiece.merges().isEmpty()) {
+                header.putStrings(PREFIX + "merges", sentencePiece.merges());
+            }
         }
         int unknownTokenId = tokens.stream().map(Token::kind).toList().indexOf(Kind.UNKNOWN);
         if (unknownTokenId >= 0) {

@@ -9,6 +9,10 @@ import org.steelworks.core.spec.ModuleRole;
 /** Chooses the type of each tensor of a file. For {@code q4_k_m}, the choices are those of {@code llama-quantize}. */
 final class TensorTypeRule {
 
+    static final String LAYER_EMBEDDINGS = "per_layer_token_embd.weight";
+    static final String CONTEXT_PROJECTION = "per_layer_model_proj.weight";
+    private static final String EMBEDDING = "token_embd.weight";
+
     /** llama.cpp takes some architectures with this many layers for a model of 70 billion parameters. */
     private static final int LAYERS_OF_70B = 80;
 
@@ -17,7 +21,7 @@ final class TensorTypeRule {
      * bounds, which exceed 65,504 in Granite 4.0 350M, for example.
      */
     private static final List<ModuleRole> UNBOUNDED_INPUT =
-            List.of(ModuleRole.DOWN, ModuleRole.CONV_OUT, ModuleRole.DELTA_OUT);
+            List.of(ModuleRole.DOWN, ModuleRole.CONV_OUT, ModuleRole.DELTA_OUT, ModuleRole.LAYER_INPUT_OUT);
 
     private final GgufMapping mapping;
     private final GgufType fileType;
@@ -33,7 +37,7 @@ final class TensorTypeRule {
         this.mapping = architecture.mapping();
         this.fileType = fileType;
         this.is70b = is70b(architecture.name(), architecture.spec());
-        this.head = names.contains("output.weight") ? "output.weight" : "token_embd.weight";
+        this.head = names.contains("output.weight") ? "output.weight" : EMBEDDING;
         for (String name : names) {
             if (name.endsWith(".attn_v.weight") || name.endsWith(".attn_qkv.weight")) {
                 values.add(name);
@@ -54,8 +58,8 @@ final class TensorTypeRule {
      * else f16. bf16 replaces f16 where the input could overflow.
      */
     TensorType ofMatrix(String name, long rows, long rowLength) {
-        if (fileType == GgufType.Q4_K_M && rows == 1) {
-            // ggml takes a single row for a vector
+        if (fileType == GgufType.Q4_K_M && (rows == 1 || name.equals(CONTEXT_PROJECTION))) {
+            // ggml takes a single row for a vector, and llama-quantize leaves out the projection
             return TensorType.F32;
         }
         TensorType preferred = fileType == GgufType.Q4_K_M ? mixed(name) : fileType.matrixType();
@@ -69,7 +73,8 @@ final class TensorTypeRule {
     }
 
     private TensorType mixed(String name) {
-        if (name.equals(head) || isSensitive(name, values) || isSensitive(name, downProjections)) {
+        boolean likeHead = name.equals(head) || (name.equals(LAYER_EMBEDDINGS) && head.equals(EMBEDDING));
+        if (likeHead || isSensitive(name, values) || isSensitive(name, downProjections)) {
             return TensorType.Q6_K;
         }
         return is70b && values.contains(name) ? TensorType.Q5_K : fileType.matrixType();

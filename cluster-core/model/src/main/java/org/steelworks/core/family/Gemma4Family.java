@@ -1,5 +1,7 @@
 package org.steelworks.core.family;
 
+import org.steelworks.core.family.GgufMapping.Feature;
+import java.util.stream.IntStream;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.IntNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -181,5 +183,37 @@ final class Gemma4Family extends BlockFamily {
         LayerConfig.writeTypes(spec, config);
         LayerConfig.writeWindow(spec, config);
         RopeConfig.writeByLayerType(spec, config);
+    }
+
+    @Override
+    public GgufMapping gguf(ModelSpec spec) {
+        GgufMapping mapping = new GgufMapping(
+                        "gemma4",
+                        Feature.CUSTOM_HEAD_DIM,
+                        Feature.WINDOWS,
+                        Feature.LAYER_SIZES,
+                        Feature.MERGES,
+                        Feature.REQUIRED_ROPE_DIVISORS)
+                .needsLayers(spec, LayerType.SLIDING_ATTENTION)
+                .printing(
+                        "<|channel>",
+                        "<channel|>",
+                        "<|tool_call>",
+                        "<tool_call|>",
+                        "<|tool_response>",
+                        "<tool_response|>",
+                        "<|\"|>");
+        // llama.cpp takes the keys from the last two layers that have any, whatever their types are.
+        int own = (int) IntStream.range(0, spec.layers())
+                .filter(layer -> !spec.readsKeys(layer))
+                .count();
+        for (int layer = own; layer < spec.layers(); layer++) {
+            int source = own - (spec.layerType(layer) == LayerType.SLIDING_ATTENTION ? 2 : 1);
+            mapping.refuseIf(
+                    source != spec.keySource(layer),
+                    "this " + READERS + ", because the last two layers with keys must be a sliding_attention and a"
+                            + " full_attention layer, in that order");
+        }
+        return mapping;
     }
 }

@@ -33,6 +33,13 @@ public final class GgufMapping {
         MULTIPLIERS,
         /** Layers may have a sliding window. Without this feature, the file's context ends at the window. */
         WINDOWS,
+        /**
+         * The file lists the layers with a window in any order, and gives them their own head size. It also states the
+         * shared keys, the layers' inputs and the cap on logits.
+         */
+        LAYER_SIZES,
+        /** Ollama splits text by the merges, even if the tokenizer is of SentencePiece's kind. */
+        MERGES,
         /** The file may have a divisor for each RoPE frequency, as Llama 3's and proportional scaling need. */
         ROPE_DIVISORS,
         /** The file must have those divisors even if all are 1. */
@@ -55,6 +62,7 @@ public final class GgufMapping {
     private final Set<Feature> features = EnumSet.noneOf(Feature.class);
     private final Map<ModuleRole, String> names = new EnumMap<>(ModuleRole.class);
     private final List<String> unsupported = new ArrayList<>();
+    private Set<String> printedTokens = Set.of();
     private int noRopeInterval;
     private int windowPeriod;
     private double queryFactor = 1;
@@ -121,6 +129,17 @@ public final class GgufMapping {
     GgufMapping fixedQueryScalar(ModelSpec spec, int scalar) {
         queryFactor = spec.attentionScale() * StrictMath.sqrt(scalar);
         return this;
+    }
+
+    /** Names the special tokens that llama.cpp must print, because its parser of answers looks for them. */
+    GgufMapping printing(String... tokens) {
+        printedTokens = Set.of(tokens);
+        return this;
+    }
+
+    /** Whether llama.cpp must print a special token. */
+    public boolean prints(String token) {
+        return printedTokens.contains(token);
     }
 
     public String architecture() {

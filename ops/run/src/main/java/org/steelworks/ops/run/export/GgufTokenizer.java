@@ -53,18 +53,19 @@ record GgufTokenizer(
         if (!definition.merges().isAllPairs()) {
             throw PreTokenizerRule.unsupportedError(folder, "its merges are not all pairs of tokens without spaces");
         }
-        List<Token> tokens = tokens(definition, spec.vocabSize(), folder);
+        GgufMapping mapping = ModelFamilies.of(spec).gguf(spec);
+        List<Token> tokens = tokens(definition, spec.vocabSize(), mapping, folder);
         List<String> merges = IntStream.range(0, definition.merges().size())
                 .mapToObj(definition.merges()::text)
                 .toList();
         List<String> notes = new ArrayList<>();
-        boolean familyStrips = ModelFamilies.of(spec).gguf(spec).has(GgufMapping.Feature.STRIPPING_TOKENS);
+        boolean familyStrips = mapping.has(GgufMapping.Feature.STRIPPING_TOKENS);
         StrippingRule stripping = StrippingRule.of(definition.frame(), folder, familyStrips, notes::add);
         GgufSegmentation segmentation;
         if (SentencePieceRule.applies(definition.frame())) {
             SentencePieceRule rule = new SentencePieceRule(definition.frame(), folder, notes::add);
             tokens = rule.classify(tokens);
-            segmentation = rule.segmentation(tokens, merges);
+            segmentation = rule.segmentation(tokens, merges, mapping.has(GgufMapping.Feature.MERGES));
         } else {
             segmentation = new GgufSegmentation.ByteLevel(
                     PreTokenizerRule.name(definition.frame(), folder, notes::add), merges);
@@ -111,7 +112,7 @@ record GgufTokenizer(
     }
 
     /** One token for each row of the embedding. llama.cpp aborts if two have the same text. */
-    private static List<Token> tokens(TokenizerDefinition definition, int vocabSize, Path folder) {
+    private static List<Token> tokens(TokenizerDefinition definition, int vocabSize, GgufMapping mapping, Path folder) {
         Map<Integer, Token> byId = new HashMap<>();
         Vocabulary vocabulary = definition.vocabulary();
         for (int number = 0; number < vocabulary.size(); number++) {
@@ -120,8 +121,9 @@ record GgufTokenizer(
             }
         }
         for (JsonNode added : definition.frame().path("added_tokens")) {
-            Kind kind = added.path("special").asBoolean() ? Kind.CONTROL : Kind.USER_DEFINED;
-            byId.put(added.path("id").asInt(), new Token(added.path("content").asText(), kind));
+            String text = added.path("content").asText();
+            Kind kind = added.path("special").asBoolean() && !mapping.prints(text) ? Kind.CONTROL : Kind.USER_DEFINED;
+            byId.put(added.path("id").asInt(), new Token(text, kind));
         }
         Set<String> texts = new HashSet<>();
         for (Token token : byId.values()) {

@@ -55,9 +55,10 @@ record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> warn
      * Derives the token scores and whether a space is prepended to the text.
      *
      * @param tokens the result of {@link #classify}
+     * @param keepsMerges whether the file has the merges beside the scores
      * @throws FormatException if llama.cpp cannot reproduce the tokenizer
      */
-    GgufSegmentation segmentation(List<Token> tokens, List<String> merges) {
+    GgufSegmentation segmentation(List<Token> tokens, List<String> merges, boolean keepsMerges) {
         PreTokenizerRule.requirePlainBpe(definition, folder);
         require(
                 definition.at("/model/byte_fallback").asBoolean()
@@ -74,7 +75,7 @@ record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> warn
         warnAboutMissingMerges(pieces, new HashSet<>(merges));
         boolean prepends = normalizerPrepends();
         boolean metaspacePrepends = metaspacePrepends(pieces);
-        return new GgufSegmentation.SentencePiece(scores(tokens, merges), prepends || metaspacePrepends);
+        return new GgufSegmentation.SentencePiece(scores(tokens, merges), prepends || metaspacePrepends, keepsMerges ? merges : List.of());
     }
 
     /**
