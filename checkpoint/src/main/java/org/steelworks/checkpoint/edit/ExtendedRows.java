@@ -1,5 +1,6 @@
 package org.steelworks.checkpoint.edit;
 
+import org.steelworks.core.spec.BlockSpec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -13,8 +14,8 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
- * A model with rows for new tokens, whose ids are consecutive. In the embedding and in an untied head, each such row is
- * the mean of the rows of the token's pieces. Padding rows are reused before the matrices grow. If the first id lies
+ * A model with rows for new tokens, whose ids are consecutive. In each embedding and in an untied head, each such row
+ * is the mean of the rows of the token's pieces. Padding rows are reused before the matrices grow. If the first id lies
  * beyond the matrices, each row before it is the mean of all rows. Not thread-safe.
  */
 public final class ExtendedRows implements WeightSource {
@@ -30,16 +31,24 @@ public final class ExtendedRows implements WeightSource {
         this.weights = weights;
         this.firstId = firstId;
         this.pieces = List.copyOf(pieces);
-        this.sum = new Fp64Sum(model.hiddenSize());
+        BlockSpec.LayerInputs inputs = model.blocks().layerInputs();
+        this.sum = new Fp64Sum(Math.max(model.hiddenSize(), inputs == null ? 0 : inputs.size()));
     }
 
     /** The architecture with the new rows. A new token's row is never the padding row, which would not be trained. */
     public ModelSpec spec() {
         ModelSpec model = table.spec();
-        return model.toBuilder()
-                .vocabSize(Math.max(model.vocabSize(), firstId + pieces.size()))
-                .blocks(isNew(model.blocks().paddingRow()) ? model.blocks().withPaddingRow(-1) : model.blocks())
-                .build();
+        int vocabSize = Math.max(model.vocabSize(), firstId + pieces.size());
+        BlockSpec.Builder blocks = model.blocks().toBuilder();
+        if (isNew(model.blocks().paddingRow())) {
+            blocks.paddingRow(-1);
+        }
+        BlockSpec.LayerInputs inputs = model.blocks().layerInputs();
+        if (inputs != null) {
+            int spareRows = Math.max(0, model.vocabSize() + inputs.spareRows() - vocabSize);
+            blocks.layerInputs(new BlockSpec.LayerInputs(inputs.size(), spareRows));
+        }
+        return model.toBuilder().vocabSize(vocabSize).blocks(blocks.build()).build();
     }
 
     /** Whether an id is that of a new token. */
@@ -55,12 +64,12 @@ public final class ExtendedRows implements WeightSource {
     @Override
     public void read(Parameter parameter, long first, ByteBuffer out) throws IOException {
         Parameter source = Objects.requireNonNull(table.find(parameter.name()), parameter.name());
-        if (source.shape().rank() != 2 || table.isLayerMatrix(source)) {
+        if (source.shape().rank() != 2 || table.isLayerMatrix(source) || source.name().equals(ParameterTable.CONTEXT_PROJECTION)) {
             weights.read(source, first, out);
             return;
         }
-        int width = table.spec().hiddenSize();
-        int rows = table.spec().vocabSize();
+        int width = Math.toIntExact(source.shape().extent(1));
+        int rows = Math.toIntExact(source.shape().extent(0));
         for (long offset = first; out.hasRemaining(); ) {
             int row = (int) (offset / width);
             boolean kept = row < rows && !isNew(row);

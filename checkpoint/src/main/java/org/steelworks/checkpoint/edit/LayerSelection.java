@@ -1,5 +1,6 @@
 package org.steelworks.checkpoint.edit;
 
+import java.nio.ByteOrder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -22,7 +23,7 @@ import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 
-/** The decoder layers that a pruned model keeps. Each keeps its type, its window and its RoPE. Immutable. */
+/** The decoder layers that a pruned model keeps. Each keeps its type, its window, its RoPE, its own input and the keys that it reads. Immutable. */
 public final class LayerSelection {
     private static final Pattern RANGE = Pattern.compile("([0-9]{1,9})(?:-([0-9]{1,9}))?");
 
@@ -63,7 +64,7 @@ public final class LayerSelection {
     /**
      * Returns the pruned model's architecture.
      *
-     * @throws IllegalArgumentException if the model lacks one of the layers
+     * @throws IllegalArgumentException if the model lacks one of the layers, or they cannot be a model
      */
     public ModelSpec apply(ModelSpec model) {
         List<Integer> kept = layersOf(model);
@@ -79,10 +80,35 @@ public final class LayerSelection {
                                 .filter(layer -> blocks.layersWithoutRope().contains(kept.get(layer)))
                                 .boxed()
                                 .toList())
+                        .sharedKeys(sharedKeys(model, kept))
                         .build())
                 .build();
         // Reading the configuration back drops settings that only the removed layers used, such as a window.
-        return ModelFamilies.read(ModelFamilies.of(pruned).write(pruned)).withTokenIdsOf(model);
+        ModelSpec loaded = ModelFamilies.read(ModelFamilies.of(pruned).write(pruned));
+        int last = kept.size() - 1;
+        if (loaded.layerType(last) != pruned.layerType(last)) {
+            String needed = loaded.layerType(last).key();
+            throw new IllegalArgumentException("--layers " + this + ": layer " + kept.get(last) + " has "
+                    + pruned.layerType(last).key() + ", and transformers gives the last layer of " + model.family()
+                    + " " + needed + ": end with a layer that has " + needed);
+        }
+        return loaded.withTokenIdsOf(model);
+    }
+
+    /** Null if no reader remains. */
+    private BlockSpec.SharedKeys sharedKeys(ModelSpec model, List<Integer> kept) {
+        List<Integer> readers = kept.stream().filter(model::readsKeys).toList();
+        for (int reader : readers) {
+            int source = model.keySource(reader);
+            if (!kept.contains(source)) {
+                throw new IllegalArgumentException("--layers " + this + ": layer " + reader
+                        + " reads the keys and values of layer " + source + ": keep layer " + source
+                        + ", or remove all layers that read it");
+            }
+        }
+        return readers.isEmpty()
+                ? null
+                : new BlockSpec.SharedKeys(readers.size(), model.blocks().sharedKeys().widensMlp());
     }
 
     /** Returns the weights of {@link #apply(ModelSpec)}, given those of the whole model. */
@@ -101,14 +127,29 @@ public final class LayerSelection {
                 sources.put(LoraSpec.module(kept.indexOf(layer), inLayer), parameter);
             }
         }
-        return new Renumbered(weights, sources);
+        return new Renumbered(weights, sources, kept);
     }
 
     /** @param sources the parameters of the whole model, by their names in the pruned one */
-    private record Renumbered(WeightSource weights, Map<String, Parameter> sources) implements WeightSource {
+    private record Renumbered(WeightSource weights, Map<String, Parameter> sources, List<Integer> kept) implements WeightSource {
         @Override
         public void read(Parameter parameter, long first, ByteBuffer out) throws IOException {
-            weights.read(sourceOf(parameter), first, out);
+            if (parameter.name().equals(ParameterTable.CONTEXT_PROJECTION)) {
+                readSlices(sourceOf(parameter), parameter.length() / kept.size(), first, out);
+            } else {
+                weights.read(sourceOf(parameter), first, out);
+            }
+        }
+
+        /** Reads the kept ones of a parameter's slices, of which it has one for each layer. */
+        private void readSlices(Parameter source, long slice, long first, ByteBuffer out) throws IOException {
+            for (long next = first; out.hasRemaining(); ) {
+                int count = (int) Math.min(slice - next % slice, out.remaining() / Float.BYTES);
+                ByteBuffer part = out.slice(out.position(), count * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+                weights.read(source, kept.get((int) (next / slice)) * slice + next % slice, part);
+                out.position(out.position() + count * Float.BYTES);
+                next += count;
+            }
         }
 
         @Override

@@ -47,7 +47,7 @@ final class PeftWeights {
                 String name = tensor.name().startsWith(PREFIX) ? tensor.name().substring(PREFIX.length()) : "";
                 if (TensorNames.isBesideTextModel(name)) {
                     requireNoEffect(config, reader, tensor);
-                } else {
+                } else if (!TensorNames.isUnused(base.spec(), name)) {
                     tensors.put(
                             name.isEmpty() ? tensor.name() : PREFIX + TensorNames.inTable(base.spec(), name), tensor);
                 }
@@ -123,6 +123,11 @@ final class PeftWeights {
             if (inMoeLayer || name.contains("embed_tokens") || name.contains("lm_head")) {
                 throw new FormatException("the adapter " + config.folder() + " has the tensor " + name
                         + ", and embeddings, the head and Steel-LLM's mixtures cannot have an adapter: merge it with"
+                        + " merge_and_unload() of peft, and name the merged model");
+            }
+            if (name.startsWith(PREFIX + ParameterTable.CONTEXT_PROJECTION.replace(".weight", "."))) {
+                throw new FormatException("the adapter " + config.folder() + " has the tensor " + name
+                        + ", and only the modules inside layers can have an adapter: merge it with"
                         + " merge_and_unload() of peft, and name the merged model");
             }
             throw baseMismatch(config, base, "that model has no place for " + name);

@@ -185,6 +185,27 @@ final class Gemma4Family extends BlockFamily {
         RopeConfig.writeByLayerType(spec, config);
     }
 
+    /** {@code per_layer_config} overrides the other keys, so it is removed once it no longer describes the layers. */
+    @Override
+    void completeExport(ModelSpec spec, ObjectNode config) {
+        super.completeExport(spec, config);
+        if (config.has(PER_LAYER) && !statesHeadSizes(spec, config)) {
+            config.remove(PER_LAYER);
+            config.put(HEAD_SIZE, spec.attention().headSize())
+                    .put(FULL_HEAD_SIZE, spec.blocks().fullHeadSize());
+        }
+    }
+
+    private static boolean statesHeadSizes(ModelSpec spec, ObjectNode config) {
+        try {
+            ModelSpec stated = ModelFamilies.read(config.deepCopy().put("model_type", spec.family()));
+            return IntStream.range(0, spec.layers())
+                    .allMatch(layer -> stated.attentionOf(layer).equals(spec.attentionOf(layer)));
+        } catch (IllegalArgumentException otherLayers) {
+            return false;
+        }
+    }
+
     @Override
     public GgufMapping gguf(ModelSpec spec) {
         GgufMapping mapping = new GgufMapping(
