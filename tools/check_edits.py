@@ -35,6 +35,7 @@ KEPT = {
     "mistral": [1],
     "qwen3.5": [1, 3],
     "gemma3": [1, 2, 5],
+    "gemma4": [1, 2, 3, 6],
     "olmo2": [1],
     "olmo3": [1, 3],
     "phi3": [1],
@@ -77,7 +78,7 @@ def reference(case: str, folder: Path) -> tuple[Any, Any]:
     pieces = [words.encode(token, add_special_tokens=False) for token in TOKENS]
     words.add_tokens([AddedToken(token, normalized=False) for token in TOKENS])
     model.resize_token_embeddings(len(words), mean_resizing=False)
-    for matrix in (model.get_input_embeddings().weight.data, model.get_output_embeddings().weight.data):
+    for matrix in (each.data for name, each in model.named_parameters() if "embed_tokens" in name or "lm_head" in name):
         for token, ids in zip(TOKENS, pieces, strict=True):
             matrix[words.convert_tokens_to_ids(token)] = matrix[ids].double().mean(0).float()
     save_file({"input_ids": torch.arange(len(words) - 40, len(words))[None]}, folder / "in.safetensors")

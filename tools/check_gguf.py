@@ -146,6 +146,12 @@ def random_model(case: str, folder: Path) -> Any:
     for name, parameter in model.named_parameters():
         # large enough that attention, and with it every position and bias, changes the tokens
         parameter.data.normal_(1.0 if "norm" in name else -2.0 if "A_log" in name else 0.0, 0.2)
+        if model.config.model_type == "gemma4_text" and ("q_norm" in name or "post_" in name):
+            # Its attention scores have no scale, so its layers would amplify the rounding of llama.cpp's GELU.
+            parameter.data *= 0.375
+    for name, buffer in model.named_buffers():
+        if name.endswith("layer_scalar"):
+            buffer.normal_(1.0, 0.2)
     model.save_pretrained(folder)
     return model.eval()
 
@@ -237,7 +243,7 @@ class Check:
             for length in LENGTHS
             for token in llama.scores(ids[:length], letter, 8)["top_logprobs"]
         )
-        limit = GELU_TOLERANCE if model.config.model_type == "gemma3_text" else TOLERANCE
+        limit = GELU_TOLERANCE if model.config.model_type.startswith("gemma") else TOLERANCE
         self.passed &= error <= limit
         print(f"{self.folder.name}: log-probabilities differ by {error:.1e}, limit {limit:.0e}", flush=True)
 

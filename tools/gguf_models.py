@@ -29,6 +29,17 @@ DELTA: Config = {
     "linear_conv_kernel_dim": 4,
 }
 GEMMA: Config = {"head_dim": 32, "sliding_window": 7, "query_pre_attn_scalar": 32}
+# Two layers of each type read the keys and values of earlier ones.
+GEMMA4: Config = {
+    "num_hidden_layers": 7,
+    "layer_types": [FULL, SLIDING, FULL, SLIDING, FULL, SLIDING, FULL],
+    "num_kv_shared_layers": 4,
+    "head_dim": 16,
+    "global_head_dim": 32,
+    "sliding_window": 7,
+    "hidden_size_per_layer_input": 32,
+    "vocab_size_per_layer_input": 700,
+}
 GRANITE: Config = {
     "embedding_multiplier": 3.0,
     "residual_multiplier": 0.4,
@@ -87,6 +98,18 @@ CASES: dict[str, tuple[str, str, Config]] = {
         },
     ),
     "gemma3-only-windows": ("gemma3_text", "gemma", GEMMA),
+    "gemma4": ("gemma4_text", "gemma", GEMMA4 | {"use_double_wide_mlp": True, "final_logit_softcapping": 3.0}),
+    "gemma4-plain": (
+        "gemma4_text",
+        "gemma",
+        GEMMA4
+        | {
+            "num_kv_shared_layers": 0,
+            "hidden_size_per_layer_input": 0,
+            "tie_word_embeddings": False,
+            "rope_parameters": {FULL: YARN | {"rope_theta": 300.0}, SLIDING: {"rope_type": "default", "rope_theta": 20.0}},
+        },
+    ),
     "olmo2": ("olmo2", "dbrx", {}),
     "olmo2-tied": ("olmo2", "dbrx", TIED),
     "olmo3": ("olmo3", "dbrx", {"num_hidden_layers": 4, "sliding_window": 7, "rope_scaling": YARN}),

@@ -1,6 +1,5 @@
 package org.steelworks.checkpoint.edit;
 
-import org.steelworks.core.spec.BlockSpec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -11,6 +10,7 @@ import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.model.MergedAdapter;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.ModelSpec;
 
 /**
@@ -64,7 +64,9 @@ public final class ExtendedRows implements WeightSource {
     @Override
     public void read(Parameter parameter, long first, ByteBuffer out) throws IOException {
         Parameter source = Objects.requireNonNull(table.find(parameter.name()), parameter.name());
-        if (source.shape().rank() != 2 || table.isLayerMatrix(source) || source.name().equals(ParameterTable.CONTEXT_PROJECTION)) {
+        if (source.shape().rank() != 2
+                || table.isLayerMatrix(source)
+                || source.name().equals(ParameterTable.CONTEXT_PROJECTION)) {
             weights.read(source, first, out);
             return;
         }

@@ -1,8 +1,8 @@
 package org.steelworks.checkpoint.edit;
 
-import java.nio.ByteOrder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -108,7 +108,8 @@ public final class LayerSelection {
         }
         return readers.isEmpty()
                 ? null
-                : new BlockSpec.SharedKeys(readers.size(), model.blocks().sharedKeys().widensMlp());
+                : new BlockSpec.SharedKeys(
+                        readers.size(), model.blocks().sharedKeys().widensMlp());
     }
 
     /** Returns the weights of {@link #apply(ModelSpec)}, given those of the whole model. */
@@ -131,7 +132,8 @@ public final class LayerSelection {
     }
 
     /** @param sources the parameters of the whole model, by their names in the pruned one */
-    private record Renumbered(WeightSource weights, Map<String, Parameter> sources, List<Integer> kept) implements WeightSource {
+    private record Renumbered(WeightSource weights, Map<String, Parameter> sources, List<Integer> kept)
+            implements WeightSource {
         @Override
         public void read(Parameter parameter, long first, ByteBuffer out) throws IOException {
             if (parameter.name().equals(ParameterTable.CONTEXT_PROJECTION)) {

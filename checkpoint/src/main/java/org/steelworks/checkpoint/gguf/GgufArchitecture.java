@@ -1,8 +1,8 @@
 package org.steelworks.checkpoint.gguf;
 
-import java.util.stream.IntStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.core.family.GgufMapping;
 import org.steelworks.core.family.GgufMapping.Feature;

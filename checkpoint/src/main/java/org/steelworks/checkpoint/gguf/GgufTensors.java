@@ -1,11 +1,11 @@
 package org.steelworks.checkpoint.gguf;
 
-import org.steelworks.checkpoint.huggingface.JoinedEmbeddings;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.steelworks.checkpoint.huggingface.JoinedEmbeddings;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.family.GgufMapping;
 import org.steelworks.core.family.GgufMapping.Feature;

@@ -1,7 +1,5 @@
 package org.steelworks.core.family;
 
-import org.steelworks.core.family.GgufMapping.Feature;
-import java.util.stream.IntStream;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.IntNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -10,7 +8,9 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.steelworks.core.family.GgufMapping.Feature;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;

@@ -37,6 +37,17 @@ class LlamaCppSystemTest {
             "model_type": "gemma3_text", "num_hidden_layers": 12, "head_dim": 32, "query_pre_attn_scalar": 32,
             "sliding_window": 8, "tie_word_embeddings": true""";
 
+    private static final String GEMMA4 =
+            """
+            "model_type": "gemma4_text", "head_dim": 32, "global_head_dim": 64, "sliding_window": 8,
+            "hidden_size_per_layer_input": 32, "vocab_size_per_layer_input": 512""";
+
+    /** Like E2B. Layers 4 and 5 have the keys that the last six read. */
+    static final String GEMMA4_SHARED = GEMMA4
+            + """
+            , "num_hidden_layers": 12, "num_kv_shared_layers": 6, "use_double_wide_mlp": true,
+            "final_logit_softcapping": 5.0, "tie_word_embeddings": true""";
+
     private static final String QWEN35 =
             """
             "model_type": "qwen3_5_text", "num_hidden_layers": 8, "head_dim": 32, "linear_num_key_heads": 2,
@@ -77,6 +88,7 @@ class LlamaCppSystemTest {
                         "'model_type': 'qwen3', 'head_dim': 32",
                         QWEN35,
                         GEMMA3,
+                        GEMMA4 + ", 'num_hidden_layers': 3",
                         "'model_type': 'olmo2'",
                         OLMO3,
                         "'model_type': 'phi3'",
@@ -181,6 +193,8 @@ class LlamaCppSystemTest {
                 Arguments.of(GEMMA3, "3-5,9-11"),
                 Arguments.of(GEMMA3, "0-8"),
                 Arguments.of(GEMMA3, "5,11"),
+                Arguments.of(GEMMA4_SHARED, "0-11"),
+                Arguments.of(GEMMA4_SHARED, "1,4-6,9,11"),
                 Arguments.of(OLMO3, "2-3,6-7"),
                 Arguments.of(QWEN35, "1-3,5-7"),
                 Arguments.of(LFM2, "1-3"));

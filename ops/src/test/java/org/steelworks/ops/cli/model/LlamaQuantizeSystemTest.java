@@ -31,7 +31,7 @@ class LlamaQuantizeSystemTest {
     private static final int F16 = 1;
     private static final int BF16 = 30;
     /** Where llama-quantize falls back to f16 for these matrices, the export writes bf16, which cannot overflow. */
-    private static final String UNBOUNDED_INPUT = ".*\\.(ffn_down|shortconv\\.out_proj|ssm_out)\\.weight";
+    private static final String UNBOUNDED_INPUT = ".*\\.(ffn_down|shortconv\\.out_proj|ssm_out|proj)\\.weight";
 
     @TempDir
     private Path folder;
@@ -63,6 +63,12 @@ class LlamaQuantizeSystemTest {
             })
     void shouldWriteTheTensorsOfLlamaQuantizeForSpecialShapes(String keys) throws Exception {
         assertSameTensors(keys.replace('\'', '"'));
+    }
+
+    @Test
+    void shouldWriteTheTensorsOfLlamaQuantizeIfLayersShareKeys() throws Exception {
+        assertSameTensors(resized(LlamaCppSystemTest.GEMMA4_SHARED, 256, 256, 12, true)
+                .replace("\"hidden_size_per_layer_input\":32", "\"hidden_size_per_layer_input\":64"));
     }
 
     @Test

@@ -75,7 +75,8 @@ record SentencePieceRule(JsonNode definition, Path folder, Consumer<String> warn
         warnAboutMissingMerges(pieces, new HashSet<>(merges));
         boolean prepends = normalizerPrepends();
         boolean metaspacePrepends = metaspacePrepends(pieces);
-        return new GgufSegmentation.SentencePiece(scores(tokens, merges), prepends || metaspacePrepends, keepsMerges ? merges : List.of());
+        return new GgufSegmentation.SentencePiece(
+                scores(tokens, merges), prepends || metaspacePrepends, keepsMerges ? merges : List.of());
     }
 
     /**
