@@ -38,6 +38,8 @@ KEPT = {
     "gemma4": [1, 2, 3, 6],
     "olmo2": [1],
     "olmo3": [1, 3],
+    "exaone4": [1],
+    "exaone4-windows": [1, 3, 4],
     "phi3": [1],
     "ministral3": [1],
     "granite": [1],
@@ -46,8 +48,8 @@ KEPT = {
     "lfm2": [1, 2],
     "lfm3": [1, 2, 4],
 }
-# llama.cpp leaves out RoPE in every fourth layer of SmolLM3
-WITHOUT_GGUF = {"smollm3"}
+# llama.cpp leaves out RoPE in every fourth layer of SmolLM3, and gives windows to EXAONE 4 only with 64 layers
+WITHOUT_GGUF = {"smollm3", "exaone4-windows"}
 # The models have 7 padding rows, so their matrices must also grow.
 TOKENS = ["<tide>", "low water", "潮汐", *(f"zq{number}x" for number in range(7))]
 TEXTS = ["<tide>", "At low water,潮汐 and azq3xb: <tide><tide> zq6x\n", "No new token, not low."]

@@ -114,6 +114,23 @@ CASES: dict[str, tuple[str, str, Config]] = {
     "olmo2-tied": ("olmo2", "dbrx", TIED),
     "olmo3": ("olmo3", "dbrx", {"num_hidden_layers": 4, "sliding_window": 7, "rope_scaling": YARN}),
     "olmo3-irregular": ("olmo3", "dbrx", {"layer_types": [FULL, SLIDING], "sliding_window": 7}),
+    "exaone4": (
+        "exaone4",
+        "gpt-2",
+        TIED | {"layer_types": [FULL] * 2, "sliding_window": None, "rope_scaling": LLAMA3},
+    ),
+    # llama.cpp gives windows only to a model of this depth.
+    "exaone4-windows": ("exaone4", "gpt-2", {"num_hidden_layers": 64, "sliding_window": 7, "rope_scaling": LLAMA3}),
+    "exaone4-irregular": (
+        "exaone4",
+        "gpt-2",
+        {
+            "num_hidden_layers": 64,
+            "layer_types": [FULL, SLIDING] * 32,
+            "sliding_window": 7,
+            "rope_scaling": YARN | {"attention_factor": 1.4},
+        },
+    ),
     "phi3": ("phi3", "phi3", {"sliding_window": 200}),
     "phi4-mini": (
         "phi3",

@@ -169,6 +169,23 @@ CASES: dict[str, tuple[str, Config]] = {
         TIED
         | {"layer_types": [FULL, SLIDING], "sliding_window": 7, "rope_parameters": {SLIDING: {"rope_theta": 30.0}}},
     ),
+    "exaone4_window": ("exaone4", WIDE | {"num_hidden_layers": 5, "sliding_window": 3, "rope_scaling": YARN}),
+    # The keys of the 1.2B model. transformers ignores attention_bias.
+    "exaone4_tied": (
+        "exaone4",
+        TIED
+        | WIDE
+        | {
+            "layer_types": [FULL, FULL],
+            "sliding_window": None,
+            "sliding_window_pattern": None,
+            "pad_token_id": 0,
+            "attention_bias": True,
+            "rope_scaling": LLAMA3,
+        },
+    ),
+    # The list overrides the pattern. No layer uses the window, but it still turns RoPE off.
+    "exaone4_without_rope": ("exaone4", {"layer_types": [FULL, FULL], "sliding_window_pattern": "LG"}),
     "phi3_window": ("phi3", PAD | {"sliding_window": 6}),
     "phi3_tied_longrope": (
         "phi3",
@@ -274,6 +291,7 @@ def random_layers(rng: random.Random, family: str, config: Config) -> Config:
         },
         "olmo2": {},
         "olmo3": types(FULL, SLIDING) | window,
+        "exaone4": types(FULL, SLIDING) | window if rng.random() < 0.7 else types(FULL) | {"sliding_window": None},
         "phi3": window
         | ORIGINAL
         | {

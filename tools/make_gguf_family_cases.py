@@ -22,7 +22,7 @@ import transformers
 from gguf_models import Config, config_of
 
 TARGET = Path(__file__).resolve().parent.parent / "checkpoint/src/test/resources/gguf/families.jsonl"
-NAMES = "qwen3.5 gemma3 olmo2 olmo3 phi3 phi4-mini ministral3 granite granite4 smollm3 lfm2 lfm3".split()
+NAMES = "qwen3.5 gemma3 olmo2 olmo3 exaone4 phi3 phi4-mini ministral3 granite granite4 smollm3 lfm2 lfm3".split()
 VOCABULARY = 6
 
 

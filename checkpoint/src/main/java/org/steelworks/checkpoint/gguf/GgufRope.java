@@ -44,9 +44,9 @@ record GgufRope(ModelSpec spec, GgufMapping mapping) {
         for (int layer = 0; layer < spec.layers(); layer++) {
             refuseIf.accept(
                     spec.layerType(layer).isAttention()
-                            && spec.ropeOf(layer).isPresent() != (hasRope() && mapping.rotates(layer)),
-                    "these no_rope_layers, because its layer " + layer + " always "
-                            + (mapping.rotates(layer) ? "has" : "lacks") + " RoPE");
+                            && spec.ropeOf(layer).isPresent() != (hasRope() && rotates(layer)),
+                    "these no_rope_layers, because its layer " + layer + " always " + (rotates(layer) ? "has" : "lacks")
+                            + " RoPE");
         }
         slidingRope().ifPresent(sliding -> {
             refuseIf.accept(
@@ -157,10 +157,17 @@ record GgufRope(ModelSpec spec, GgufMapping mapping) {
         return !mapping.has(Feature.OPTIONAL_ROPE) || spec.ropeOf(0).isPresent();
     }
 
-    /** The RoPE of the layers with a window, if llama.cpp tells those layers from the others. */
+    private boolean rotates(int layer) {
+        return mapping.has(Feature.ROPE_FOLLOWS_WINDOWS) && spec.hasLayer(LayerType.SLIDING_ATTENTION)
+                ? spec.layerType(layer) == LayerType.SLIDING_ATTENTION
+                : mapping.rotates(layer);
+    }
+
+    /** The RoPE of the layers with a window, if llama.cpp has a separate one for those layers. */
     private Optional<RopeSpec> slidingRope() {
+        boolean separate = mapping.has(Feature.WINDOWS) && !mapping.has(Feature.ROPE_FOLLOWS_WINDOWS);
         return IntStream.range(0, spec.layers())
-                .filter(layer -> mapping.has(Feature.WINDOWS) && spec.layerType(layer) == LayerType.SLIDING_ATTENTION)
+                .filter(layer -> separate && spec.layerType(layer) == LayerType.SLIDING_ATTENTION)
                 .boxed()
                 .flatMap(layer -> spec.ropeOf(layer).stream())
                 .findFirst();

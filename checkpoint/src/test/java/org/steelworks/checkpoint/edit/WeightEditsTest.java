@@ -64,6 +64,8 @@ class WeightEditsTest {
                 "'model_type': 'gemma3_text'",
                 "'model_type': 'olmo2'",
                 "'model_type': 'olmo3'",
+                "'model_type': 'exaone4'",
+                "'model_type': 'exaone4', 'sliding_window': null",
                 "'model_type': 'phi3'",
                 "'model_type': 'ministral3'",
                 "'model_type': 'granite'",

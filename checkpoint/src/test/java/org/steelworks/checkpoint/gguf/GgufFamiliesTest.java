@@ -245,6 +245,9 @@ class GgufFamiliesTest {
                     {'rope_type': 'linear', 'factor': 2}}} | rope_type linear in sliding_attention
                     olmo2 | {'head_dim': 8} | head_dim
                     olmo3 | {'rope_theta': 100} | rope_theta
+                    exaone4 | {'head_dim': 8} | head_dim
+                    exaone4 | {'sliding_window': 7} | a sliding_window and other than 64 layers
+                    exaone4 | {'num_hidden_layers': 64, 'layer_types': null} | 64 layers, of which none has
                     smollm3 | {'mlp_bias': true} | mlp_bias
                     smollm3 | {'no_rope_layer_interval': 2} | no_rope_layers, because its layer 1 always has RoPE
                     smollm3 | {'no_rope_layer_interval': 5} | no_rope_layers, because its layer 3 always lacks RoPE

@@ -44,6 +44,8 @@ public final class GgufMapping {
         ROPE_DIVISORS,
         /** The file must have those divisors even if all are 1. */
         REQUIRED_ROPE_DIVISORS,
+        /** If some layers have a window, the others lack RoPE. The model's one RoPE applies, with its scaling. */
+        ROPE_FOLLOWS_WINDOWS,
         PARTIAL_ROPE,
         LONGROPE,
         /** RoPE can be turned off for all layers together. */

@@ -21,6 +21,7 @@ public final class ModelFamilies {
             new Gemma4Family(),
             new Olmo2Family(),
             new Olmo3Family(),
+            new Exaone4Family(),
             new Phi3Family(),
             new Ministral3Family(),
             new GraniteFamily(),

@@ -31,11 +31,14 @@ class Olmo2Family extends BlockFamily {
 
     static void describeModules(ConfigKeys keys, ModelSpec.Builder model, BlockSpec.Builder blocks) {
         model.qkNorm(true).attentionBias(attentionBias(keys));
-        blocks.without(ModuleRole.MIXER_PRE_NORM)
+        moveNormsAfterBlocks(blocks).with(BlockSpec.Option.WIDE_QK_NORM);
+    }
+
+    static BlockSpec.Builder moveNormsAfterBlocks(BlockSpec.Builder blocks) {
+        return blocks.without(ModuleRole.MIXER_PRE_NORM)
                 .without(ModuleRole.MLP_PRE_NORM)
                 .name(ModuleRole.MIXER_POST_NORM, "post_attention_layernorm")
-                .name(ModuleRole.MLP_POST_NORM, "post_feedforward_layernorm")
-                .with(BlockSpec.Option.WIDE_QK_NORM);
+                .name(ModuleRole.MLP_POST_NORM, "post_feedforward_layernorm");
     }
 
     @Override

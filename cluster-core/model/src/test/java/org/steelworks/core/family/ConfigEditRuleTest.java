@@ -35,6 +35,7 @@ class ConfigEditRuleTest {
                 "gemma3_text",
                 "olmo2",
                 "olmo3",
+                "exaone4",
                 "phi3",
                 "ministral3",
                 "granite",
@@ -84,6 +85,19 @@ class ConfigEditRuleTest {
                 .toIterable()
                 .filteredOn(key -> !json(expected).has(key))
                 .noneMatch(edited::has);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            value = {"'sliding_window_pattern': 'LG'|sliding_attention", "'sliding_window': null|full_attention"})
+    void anExaoneModelListsTheLayersThatTransformersCannotDerive(String keys, String first) {
+        String source = "'model_type': 'exaone4', 'num_hidden_layers': 2, " + keys;
+
+        assertThat(List.of(edit(source, ""), edit(source, "", 0, 1)))
+                .allSatisfy(edited ->
+                        assertThat(edited.path("layer_types")).hasToString("[\"" + first + "\",\"full_attention\"]"));
     }
 
     @Test

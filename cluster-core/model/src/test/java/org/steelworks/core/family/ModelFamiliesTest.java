@@ -37,6 +37,7 @@ class ModelFamiliesTest {
         "gemma4_text,  262144, 9216,  4,  131072, 131072, 2,  1",
         "olmo2,        50304,  11008, 32, 2048,   2048,   -1, 50279",
         "olmo3,        50304,  11008, 32, 2048,   2048,   -1, 50279",
+        "exaone4,      102400, 16384, 32, 2048,   2048,   0,  2",
         "phi3,         32064,  8192,  32, 4096,   4096,   1,  32000",
         "ministral3,   131072, 14336, 8,  262144, 262144, 1,  2",
         "granite,      32000,  11008, 32, 2048,   2048,   1,  2",
@@ -133,6 +134,10 @@ class ModelFamiliesTest {
                 "'model_type': 'granite', 'mlp_bias': true, 'logits_scaling': 8, 'attention_multiplier': 0.1",
                 "'model_type': 'granitemoehybrid', " + DENSE_GRANITE,
                 "'model_type': 'granitemoehybrid', 'position_embedding_type': 'rope', " + DENSE_GRANITE,
+                "'model_type': 'exaone4'",
+                "'model_type': 'exaone4', 'sliding_window': null",
+                "'model_type': 'exaone4', 'sliding_window_pattern': 1",
+                "'model_type': 'exaone4', 'sliding_window_pattern': 'GLL'",
                 "'model_type': 'smollm3'",
                 "'model_type': 'smollm3', 'use_sliding_window': true, 'sliding_window': 8, 'mlp_bias': true",
                 "'model_type': 'lfm2', 'full_attn_idxs': [2, 5], 'conv_bias': true, 'norm_eps': 0.001",
@@ -161,6 +166,29 @@ class ModelFamiliesTest {
 
         assertThat(spec.blocks().layerTypes().stream().map(layer -> layer.key().substring(0, 1)))
                 .containsExactly(pattern.split(""));
+    }
+
+    /** The documentation of transformers defines the patterns. A layer has RoPE where its letter is a capital. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            value = {
+                "'sliding_window': 9|SSSfSS",
+                "'sliding_window_pattern': 2|SfSfSf",
+                "'sliding_window_pattern': 'LLG'|SSfSSf",
+                "'sliding_window_pattern': 'GL'|fSfSff",
+                "'sliding_window_pattern': 1|ffffff",
+                "'sliding_window': null, 'sliding_window_pattern': null|FFFFFF"
+            })
+    void shouldDeriveExaonesLayersAndRopeFromItsPattern(String keys, String layers) {
+        ModelSpec spec = read("'model_type': 'exaone4', 'num_hidden_layers': 6, " + keys);
+
+        for (int layer = 0; layer < spec.layers(); layer++) {
+            char letter = layers.charAt(layer);
+            assertThat(spec.layerType(layer).key()).startsWithIgnoringCase(String.valueOf(letter));
+            assertThat(spec.ropeOf(layer).isPresent()).isEqualTo(Character.isUpperCase(letter));
+        }
     }
 
     @Test
@@ -214,6 +242,11 @@ class ModelFamiliesTest {
                 "'model_type': 'olmo3', 'num_hidden_layers': 1, 'layer_types': ['conv']|key layer_types[0] is \"conv\"",
                 "'model_type': 'olmo2', 'pad_token_id': 60000|key pad_token_id is 60000",
                 "'model_type': 'olmo2', 'rope_scaling': {'rope_type': 'dynamic'}|key rope_scaling.rope_type",
+                "'model_type': 'exaone4', 'sliding_window_pattern': 'LX'|key sliding_window_pattern is \"LX\"",
+                "'model_type': 'exaone4', 'sliding_window_pattern': 0|key sliding_window_pattern is 0",
+                "'model_type': 'exaone4', 'sliding_window_pattern': null|give a pattern or layer_types",
+                "'model_type': 'exaone4', 'num_hidden_layers': 1, 'layer_types': ['sliding_attention'], 'sliding_window': null|key sliding_window is null",
+                "'model_type': 'exaone_moe'|sparse experts are not supported",
                 "'model_type': 'phi3', 'resid_pdrop': 0.1|key resid_pdrop is 0.1",
                 "'model_type': 'phi3', 'rope_scaling': {'type': 'su', 'short_factor': [1], 'long_factor': [1]}|48 are expected",
                 "'model_type': 'qwen3_5_text', 'head_dim': 12|it selects 3 elements",

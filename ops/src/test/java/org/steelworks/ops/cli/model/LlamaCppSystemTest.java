@@ -58,6 +58,11 @@ class LlamaCppSystemTest {
             "model_type": "lfm2", "num_hidden_layers": 4, "norm_eps": 1e-6, "block_multiple_of": 32,
             "layer_types": ["conv", "full_attention", "conv", "full_attention"]""";
 
+    private static final String LLAMA3_ROPE =
+            """
+            "rope_scaling": {"rope_type": "llama3", "factor": 16.0, "low_freq_factor": 1.0, "high_freq_factor": 4.0,
+                             "original_max_position_embeddings": 32}""";
+
     private static final String TEMPLATE_FILE = "chat_template.jinja";
 
     /** Like Qwen3.5's, its prompt opens a reasoning block or holds an empty one. It does not think by default. */
@@ -91,6 +96,8 @@ class LlamaCppSystemTest {
                         GEMMA4 + ", 'num_hidden_layers': 3",
                         "'model_type': 'olmo2'",
                         OLMO3,
+                        "'model_type': 'exaone4', 'sliding_window': null, 'tie_word_embeddings': true, " + LLAMA3_ROPE,
+                        "'model_type': 'exaone4', 'num_hidden_layers': 64, 'sliding_window': 8, " + LLAMA3_ROPE,
                         "'model_type': 'phi3'",
                         "'model_type': 'phi3', 'partial_rotary_factor': 0.75, 'tie_word_embeddings': true",
                         "'model_type': 'ministral3', 'head_dim': 32, 'rope_parameters': {'rope_type': 'yarn', 'factor': 64.0,"
