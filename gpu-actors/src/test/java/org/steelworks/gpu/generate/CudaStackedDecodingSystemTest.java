@@ -288,7 +288,7 @@ class CudaStackedDecodingSystemTest {
     void launchesDoNotGrowWithTheRows(TrainSpec.Precision precision) {
         withWide(precision, Arithmetic.NEWEST, model -> {
             // A decoder's first step also allocates the workspace of cuBLAS.
-            launches(model, 1);
+            launches(model, 2);
             long[] few = launches(model, 8);
             long[] many = launches(model, 64);
 
