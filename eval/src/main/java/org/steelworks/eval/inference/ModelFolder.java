@@ -13,7 +13,6 @@ import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.format.CheckpointMetadata;
-import org.steelworks.checkpoint.format.ElementType;
 import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.CheckpointWeights;
@@ -322,14 +321,6 @@ public final class ModelFolder implements Closeable {
 
     static boolean hasTokenizer(Path folder) {
         return TOKENIZER_FILES.stream().anyMatch(file -> Files.isRegularFile(folder.resolve(file)));
-    }
-
-    /** Whether the model's files, or those of an adapter's base, store every matrix in bf16. */
-    boolean isBf16() {
-        return PackedBase.baseOf(source) instanceof ModelImport model
-                && model.table().parameters().stream()
-                        .allMatch(
-                                parameter -> parameter.shape().rank() < 2 || model.type(parameter) == ElementType.BF16);
     }
 
     /** Reads all weights, as fp32. */

@@ -1,5 +1,8 @@
 package org.steelworks.eval.inference;
 
+import java.util.function.Predicate;
+import java.util.function.Function;
+import org.steelworks.core.model.Parameter;
 import java.io.IOException;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.Nf4Source;
@@ -31,7 +34,7 @@ public record ModelSize(
     /** @param source the folder's weights, or their quantized values */
     static ModelSize of(ModelFolder folder, WeightSource source, ModelDevice modelDevice) throws IOException {
         boolean quantized = Nf4Source.within(source).isPresent();
-        ModelSize base = of(folder.spec(), !quantized && folder.isBf16(), modelDevice);
+        ModelSize base = of(folder.spec(), matrix -> PackedBase.isBf16(source, matrix), modelDevice);
         long adapterBytes = source instanceof AdaptedModel adapted ? PackedAdapter.bytes(adapted.adapter()) : 0;
         // The CPU decoder is much faster, but it holds the expanded weights.
         boolean expands = base.usesCpuDecoder
@@ -58,8 +61,13 @@ public record ModelSize(
                 new SharedWeights(key, base.weightBytes),
                 modelDevice);
     }
+
     /** @param bf16 whether the model's files store the weights in bf16 */
     public static ModelSize of(ModelSpec spec, boolean bf16, ModelDevice modelDevice) {
+        return of(spec, matrix -> bf16, modelDevice);
+    }
+
+    private static ModelSize of(ModelSpec spec, Predicate<Parameter> isBf16, ModelDevice modelDevice) {
         ParameterTable table = ParameterTable.of(spec);
         if (!modelDevice.usesCpuDecoder(spec)) {
             return new ModelSize(
@@ -69,8 +77,10 @@ public record ModelSize(
                     SharedWeights.NONE,
                     modelDevice);
         }
-        WeightFormat format = modelDevice.int8() ? WeightFormat.INT8 : bf16 ? WeightFormat.BF16 : WeightFormat.FP32;
-        return new ModelSize(spec, PackedWeights.bytes(table, format), true, SharedWeights.NONE, modelDevice);
+        Function<Parameter, WeightFormat> formats = modelDevice.int8()
+                ? matrix -> WeightFormat.INT8
+                : matrix -> isBf16.test(matrix) ? WeightFormat.BF16 : WeightFormat.FP32;
+        return new ModelSize(spec, PackedWeights.bytes(table, formats), true, SharedWeights.NONE, modelDevice);
     }
 
     /** The size of one sequence's KV cache. With windows or states, it is not proportional to the length. */

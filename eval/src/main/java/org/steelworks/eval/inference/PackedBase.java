@@ -1,5 +1,8 @@
 package org.steelworks.eval.inference;
 
+import org.steelworks.checkpoint.format.ElementType;
+import org.steelworks.core.model.Nf4Layout;
+import org.steelworks.core.model.Parameter;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
@@ -35,6 +38,15 @@ record PackedBase(PackedWeights weights, Digest128 digest) {
         return quantized.map(Nf4Source::original).orElse(baseOf(source)) instanceof ModelImport files
                 ? files.identity() + int8 + (quantized.isPresent() ? "nf4" : "")
                 : "";
+    }
+
+    /** Whether the values of a matrix come unchanged from a file that stores them in bf16. */
+    static boolean isBf16(WeightSource source, Parameter matrix) {
+        WeightSource base = baseOf(source);
+        if (base instanceof Nf4Source quantized) {
+            return !Nf4Layout.quantizes(quantized.table(), matrix) && isBf16(quantized.original(), matrix);
+        }
+        return base instanceof ModelImport files && files.type(matrix) == ElementType.BF16;
     }
 
     static PackedBase of(ParameterTable table, WeightSource source, boolean int8) throws IOException {

@@ -64,6 +64,25 @@ class InferenceSizesTest {
     @ParameterizedTest
     @EnumSource(names = {"FULL_ATTENTION", "SLIDING_ATTENTION", "LINEAR_ATTENTION"})
     void shouldScoreContinuationsOfSeveralChunks(LayerType type) throws IOException {
+        checkContinuations(model(type));
+    }
+
+    /** The CPU decoder runs the last two layers only from the first scored token of a chunk. */
+    @Test
+    void shouldScoreContinuationsWithLayersThatReadKeys() throws IOException {
+        checkContinuations(model(LayerType.SLIDING_ATTENTION).toBuilder()
+                .layers(4)
+                .blocks(BlockSpec.builder()
+                        .layerTypes(List.of(LayerType.SLIDING_ATTENTION, LayerType.FULL_ATTENTION))
+                        .sharedKeys(new BlockSpec.SharedKeys(2, true))
+                        .layerInputs(new BlockSpec.LayerInputs(6, 0))
+                        .with(BlockSpec.Option.GELU)
+                        .logitCap(2)
+                        .build())
+                .build());
+    }
+
+    private void checkContinuations(ModelSpec spec) throws IOException {
         int[] first = random.ints(300, 0, VOCABULARY).toArray();
         List<Continuation> continuations = new ArrayList<>(List.of(new Continuation(first, 2)));
         for (int[] sharedAndLength :
@@ -72,7 +91,6 @@ class InferenceSizesTest {
             System.arraycopy(first, 0, ids, 0, sharedAndLength[0]);
             continuations.add(new Continuation(ids, Math.max(2, sharedAndLength[0] - 40)));
         }
-        ModelSpec spec = model(type);
         WeightSource weights = (parameter, from, out) -> ParameterInit.fill(parameter, 1, from, out.asFloatBuffer());
 
         try (LanguageModel model = LanguageModel.untrained(spec, 1, null, ModelDevice.cpu(1));

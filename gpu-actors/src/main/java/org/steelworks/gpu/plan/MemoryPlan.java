@@ -85,8 +85,7 @@ public record MemoryPlan(
         boolean hasSharedCopy = OverlapRule.sharesWeights(train, workers) || workers - replicas > 1;
         computeBytes += hasSharedCopy ? PassShape.computeWeightBytes(table, train.precision()) / workers : 0;
         if (shape.rolloutBatchSize() > 0 && RolloutRule.usesCpuDecoder(table.spec(), train)) {
-            // The CPU decoder keeps its own copy of the weights.
-            computeBytes += PassShape.computeWeightBytes(table.base(), train.precision());
+            computeBytes += RolloutRule.packedWeightBytes(table.base(), train.precision());
         }
         boolean isCpu = train.device() == TrainSpec.Device.CPU;
         long activations = isCpu

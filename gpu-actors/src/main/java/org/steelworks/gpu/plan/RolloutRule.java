@@ -1,5 +1,8 @@
 package org.steelworks.gpu.plan;
 
+import org.steelworks.core.model.VectorKind;
+import org.steelworks.core.model.FlatVector;
+import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
@@ -17,6 +20,16 @@ public final class RolloutRule {
     /** Whether rollouts use the CPU decoder, provided that the CPU has FMA. Otherwise they use libtorch. The CPU decoder would need all of a quantized base expanded. */
     public static boolean usesCpuDecoder(ModelSpec model, TrainSpec train) {
         return train.device() == TrainSpec.Device.CPU && model.feedForward().isSwiGlu() && !model.hasNf4Base();
+    }
+
+    /** The bytes of the CPU decoder's copy of the weights. It reads the layers' own embeddings in place. */
+    static long packedWeightBytes(ParameterTable table, TrainSpec.Precision precision) {
+        long inPlace = table.vectors().stream()
+                .filter(vector -> vector.kind() == VectorKind.LOOKUP)
+                .mapToLong(FlatVector::length)
+                .sum();
+        return PassShape.computeWeightBytes(table, precision)
+                - inPlace * (precision == TrainSpec.Precision.BF16_MIXED ? Short.BYTES : Float.BYTES);
     }
 
     /** @param prompts the number of prompts in a micro-batch */

@@ -157,6 +157,8 @@ final class Rollouts implements AutoCloseable {
             }
             packedDigest = stream.digest();
         }
+        // Equal weights may have been packed from other buffers.
+        packed.borrowLayerEmbeddings(weights.base().host());
         return model;
     }
 

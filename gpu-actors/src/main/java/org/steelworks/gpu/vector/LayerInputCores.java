@@ -26,16 +26,17 @@ final class LayerInputCores {
     }
 
     Core of(int layer) {
-        PackedMatrix embedding = workspace.weights.matrix(LoraSpec.module(layer, ParameterTable.LAYER_EMBEDDING));
+        String name = LoraSpec.module(layer, ParameterTable.LAYER_EMBEDDING);
         Gating.Curve curve = Gating.Curve.ofMlp(workspace.spec);
-        return (pass, z, u) -> workspace.threads.run(pass.rows(), (row, thread) -> {
-            int input = u.offset(row);
-            embedding.row(pass.ids()[row], u.values, input);
-            addContext(layer, pass.tokenIndices()[row], u.values, input);
-            workspace
-                    .gating(thread)
-                    .multiply(curve, z.values, z.offset(row), u.values, input, u.values, input, u.width);
-        });
+        return (pass, z, u) -> {
+            Embedding embedding = workspace.weights.embedding(name);
+            workspace.threads.run(pass.rows(), (row, thread) -> {
+                int input = u.offset(row);
+                embedding.row(pass.ids()[row], u.values, input);
+                addContext(layer, pass.tokenIndices()[row], u.values, input);
+                workspace.gating(thread).multiply(curve, z.values, z.offset(row), u.values, input, u.values, input, u.width);
+            });
+        };
     }
 
     /** Turns a row of the layer's embedding, which starts at {@code from}, into the layer's input. */

@@ -7,7 +7,7 @@ import java.util.Arrays;
  * A linear layer's weight matrix, packed on the heap in panels of 64 output features (see {@link Kernels}).
  * Multiplication is thread-safe, but must not overlap with {@link #fill}.
  */
-final class PackedMatrix {
+final class PackedMatrix implements Embedding {
     /** The number of rows per task, chosen so that their inputs stay in the L2 cache. */
     private static final int BLOCK_ROWS = 32;
 
@@ -36,6 +36,12 @@ final class PackedMatrix {
     /** Rounds up to a multiple of {@link Kernels#PANEL}. */
     static int padded(int outFeatures) {
         return (outFeatures + Kernels.PANEL - 1) / Kernels.PANEL * Kernels.PANEL;
+    }
+
+    /** The heap bytes of such a matrix. */
+    static long bytes(int outFeatures, int inFeatures, WeightFormat format) {
+        long scaleBytes = format == WeightFormat.INT8 ? Float.BYTES : 0;
+        return padded(outFeatures) * ((long) inFeatures * format.bytes() + scaleBytes);
     }
 
     /** Chooses fp32 before the first {@link #fill}. */
@@ -103,8 +109,8 @@ final class PackedMatrix {
         }
     }
 
-    /** Copies one row of the matrix as fp32. Used for embedding lookups. */
-    void row(int output, float[] into, int offset) {
+    @Override
+    public void row(int output, float[] into, int offset) {
         int[] panel = panels[output / Kernels.PANEL];
         float scale = scales == null ? 1 : scales[output];
         for (int k = 0; k < inFeatures; k++) {

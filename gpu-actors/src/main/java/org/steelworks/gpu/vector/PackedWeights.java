@@ -1,5 +1,8 @@
 package org.steelworks.gpu.vector;
 
+import org.steelworks.core.model.VectorKind;
+import org.steelworks.core.model.FlatVector;
+import java.util.function.Function;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -21,7 +24,7 @@ import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
  * The weights of a dense model, packed for the CPU decoder. Several decoders may share them, except during
- * {@link #fill}.
+ * {@link #fill} and {@link #borrowLayerEmbeddings}.
  */
 public final class PackedWeights {
     /** Models up to this parameter count do not wait for the SIMD warm-up, because the scalar kernels finish sooner. */
@@ -56,6 +59,8 @@ public final class PackedWeights {
     private final ParameterTable table;
     private final Map<String, PackedMatrix> matrices = new HashMap<>();
     private final Map<String, float[]> vectors = new HashMap<>();
+    /** The layers' own embeddings that are read in place, and are therefore not packed. */
+    private final Map<String, Embedding> borrowed = new HashMap<>();
 
     /**
      * Allocates nothing large before {@link #fill}.
@@ -87,19 +92,22 @@ public final class PackedWeights {
         return spec.feedForward().isSwiGlu() && KernelChoice.hasFma();
     }
 
-    /** Heap bytes of a model whose matrices all have this format. */
-    public static long bytes(ParameterTable table, WeightFormat format) {
-        return table.parameters().stream()
-                .map(Parameter::shape)
-                .mapToLong(shape -> shape.rank() == 2
-                        ? PackedMatrix.padded((int) shape.extent(0)) * shape.extent(1) * format.bytes()
-                        : shape.elements() * Float.BYTES)
-                .sum();
+    /** The heap bytes of a model after {@link #fill(Source)}, given the format of each matrix. */
+    public static long bytes(ParameterTable table, Function<Parameter, WeightFormat> formats) {
+        long bytes = 0;
+        for (Parameter parameter : table.parameters()) {
+            Shape shape = parameter.shape();
+            bytes += shape.rank() == 2
+                    ? PackedMatrix.bytes((int) shape.extent(0), (int) shape.extent(1), formats.apply(parameter))
+                    : shape.elements() * Float.BYTES;
+        }
+        return bytes;
     }
 
     /** Reads every weight once, in the table's order. A later call reuses the memory. */
     public void fill(Source source) throws IOException {
         beginFill();
+        borrowed.clear();
         Scratch scratch = new Scratch();
         for (Parameter parameter : table.parameters()) {
             fill(parameter, source, scratch);
@@ -107,12 +115,16 @@ public final class PackedWeights {
         endFill();
     }
 
-    /** Like {@link #fill(Source)}, for weights in memory. The threads pack different parameters. */
+    /**
+     * Like {@link #fill(Source)}, for weights in memory. The threads pack different parameters. The layers' own
+     * embeddings are {@linkplain #borrowLayerEmbeddings borrowed}.
+     */
     public void fill(FlatVectors weights, int threads) {
         beginFill();
+        borrowLayerEmbeddings(weights);
         Source source = Source.of(weights);
         List<Scratch> scratches = Stream.generate(Scratch::new).limit(threads).toList();
-        List<Parameter> parameters = table.parameters();
+        List<Parameter> parameters = table.parameters().stream().filter(parameter -> !borrowed.containsKey(parameter.name())).toList();
         try (ComputeThreads packers = new ComputeThreads(threads)) {
             packers.run(parameters.size(), (index, thread) -> {
                 try {
@@ -123,6 +135,19 @@ public final class PackedWeights {
             });
         }
         endFill();
+    }
+
+    /**
+     * Makes later passes read the layers' own embeddings from these vectors, which must stay allocated while they run.
+     * No matmul reads those embeddings, and they can be half of a model, so a packed copy would only take memory.
+     */
+    public void borrowLayerEmbeddings(FlatVectors weights) {
+        List<FlatVector> flatVectors = weights.table().vectors();
+        for (Parameter parameter : weights.table().parameters()) {
+            if (flatVectors.get(parameter.vector()).kind() == VectorKind.LOOKUP) {
+                borrowed.put(parameter.name(), Embedding.inPlace(weights, parameter));
+            }
+        }
     }
 
     /** One thread's memory for a panel or a vector. */
@@ -200,6 +225,11 @@ public final class PackedWeights {
     /** Null if the model has no such parameter. */
     PackedMatrix matrix(String name) {
         return matrices.get(name);
+    }
+
+    /** The result is valid until the next fill or {@link #borrowLayerEmbeddings}. */
+    Embedding embedding(String name) {
+        return borrowed.getOrDefault(name, matrices.get(name));
     }
 
     /** Null if the model has no such parameter. */

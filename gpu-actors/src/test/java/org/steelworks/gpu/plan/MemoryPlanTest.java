@@ -1,5 +1,6 @@
 package org.steelworks.gpu.plan;
 
+import org.steelworks.gpu.fixture.BlockModels;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -227,6 +228,15 @@ class MemoryPlanTest {
         assertThat(RolloutRule.groupsPerBatch(
                         table.spec(), onGpu, grpo(completions, 16).grpo(), prompts))
                 .isEqualTo(expectedGroups);
+    }
+
+    /** The six layers have embeddings of 50 rows with 10 numbers. */
+    @Test
+    void shouldCountNoCopyOfTheLayersOwnEmbeddingsForRollouts() {
+        ParameterTable carried = ParameterTable.of(BlockModels.CARRIED.spec());
+        MemoryPlan plan = MemoryPlan.of(carried, trainSpec(TrainSpec.Precision.FP32, 0), 1, 1, 48, grpo(2, 16), 256, true);
+
+        assertThat(plan.computeWeights()).isEqualTo(4 * (carried.elements() - 6 * 50 * 10));
     }
 
     /** Each completion needs a KV cache (3 layers of width 64) and 512 logits. */

@@ -1,5 +1,8 @@
 package org.steelworks.gpu.train;
 
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.gpu.fixture.BlockModels;
+import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Arrays;
@@ -49,9 +52,28 @@ class RolloutsTest {
         });
     }
 
-    private static List<String> generateCompletions(
-            KernelLibrary library, String variant, Arithmetic arithmetic, int threads) {
-        RunSetup baseSetup = SeparateDeviceMemoryTest.setup(variant, TrainSpec.Precision.FP32);
+    /** The CPU decoder reads the layers' own embeddings in place, and equal weights are not packed again. */
+    @Test
+    void shouldNotReadTheBuffersOfEarlierWeights() {
+        RunSetup setup = setup(SeparateDeviceMemoryTest.setup("raw_raw", TrainSpec.Precision.FP32), BlockModels.CARRIED.spec());
+        List<Rollouts.Group> groups =
+                List.of(new Rollouts.Group(new int[] {3, 4}, List.of(new Sampling(1, 0, 1, 1, 1)), 24));
+        FlatVectors earlier = BlockModels.CARRIED.weights();
+        OnDevice.run(library -> {
+            try (SteelDecoder decoder = new SteelDecoder(library, earlier.table(), TrainSpec.Precision.FP32);
+                    DeviceVectors first = decoder.bind(earlier);
+                    DeviceVectors second = decoder.bind(BlockModels.CARRIED.weights());
+                    Rollouts rollouts = new Rollouts(decoder, setup, 1)) {
+                int[] expected = rollouts.generate(groups, first, Set.of(), () -> false).get(0).get(0).ids();
+                earlier.buffers().forEach(buffer -> buffer.put(new byte[buffer.remaining()]));
+
+                assertThat(rollouts.generate(groups, second, Set.of(), () -> false).get(0).get(0).ids())
+                        .isEqualTo(expected);
+            }
+        });
+    }
+
+    private static RunSetup setup(RunSetup baseSetup, ModelSpec model) {
         ObjectiveSpec.Grpo grpo = new ObjectiveSpec.Grpo(
                 4,
                 20,
@@ -67,24 +89,29 @@ class RolloutsTest {
                 List.of(),
                 false,
                 false);
-        RunSetup setup = new RunSetup(
+        return new RunSetup(
                         baseSetup.run(),
-                        baseSetup.model(),
+                        model,
                         baseSetup.train(),
                         26,
                         "",
                         "",
                         1,
                         0,
-                        new ObjectiveSpec(40, grpo))
-                .withArithmetic(arithmetic);
+                        new ObjectiveSpec(40, grpo));
+    }
+
+    private static List<String> generateCompletions(
+            KernelLibrary library, String variant, Arithmetic arithmetic, int threads) {
+        RunSetup baseSetup = SeparateDeviceMemoryTest.setup(variant, TrainSpec.Precision.FP32);
+        RunSetup setup = setup(baseSetup, baseSetup.model()).withArithmetic(arithmetic);
         List<Rollouts.Group> groups = IntStream.of(1, 20, 7)
                 .mapToObj(length -> new Rollouts.Group(
                         IntStream.range(100, 100 + length).toArray(),
                         IntStream.range(0, 4)
                                 .mapToObj(i -> new Sampling(1, 0, 1, 1, 10L * length + i))
                                 .toList(),
-                        grpo.newTokens()))
+                        MAX_NEW_TOKENS))
                 .toList();
         ParameterTable table = ParameterTable.of(setup.model());
         try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32, arithmetic);

@@ -1,5 +1,8 @@
 package org.steelworks.gpu.vector;
 
+import java.nio.FloatBuffer;
+import org.steelworks.core.model.Parameter;
+import org.steelworks.core.tensor.Bfloat16;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -77,6 +80,105 @@ class CpuDecoderBlocksTest {
             assertMatchesLibtorch(logits(plain, ids), ids, kind.weights(), kind.weights());
             assertMatchesLibtorch(logits(withAdapter, ids), ids, kind.weights(), adapter);
         }
+    }
+
+    /** libtorch gets the rounded weights in fp32, so the tolerance stays that of fp32. */
+    @ParameterizedTest
+    @EnumSource(names = {"BF16", "INT8"})
+    void shouldMatchLibtorchWithRoundedWeightsAndAnAdapter(WeightFormat format) throws IOException {
+        ModelSpec spec = BlockModels.CARRIED.spec();
+        FlatVectors base = BlockModels.CARRIED.weights();
+        for (ByteBuffer vector : base.buffers()) {
+            for (int at = 0; at < vector.limit(); at += Float.BYTES) {
+                vector.putFloat(at, Bfloat16.value(Bfloat16.of(vector.getFloat(at))));
+            }
+        }
+        PackedWeights packed = new PackedWeights(base.table(), format == WeightFormat.INT8);
+        packed.fill(PackedWeights.Source.of(base));
+        for (Parameter parameter : base.table().parameters()) {
+            PackedMatrix matrix = packed.matrix(parameter.name());
+            if (matrix != null) {
+                assertThat(matrix.format()).as(parameter.name()).isEqualTo(format);
+                FloatBuffer values = base.bytes(parameter).asFloatBuffer();
+                float[] row = new float[matrix.inFeatures];
+                for (int output = 0; output < matrix.outFeatures; output++) {
+                    matrix.row(output, row, 0);
+                    values.put(row);
+                }
+            }
+        }
+        FlatVectors adapter =
+                TinyModels.weightsSeededByName(ParameterTable.of(spec.withLora(LoraSpec.allLinear(spec, 3, 6))));
+        PackedAdapter packedAdapter =
+                PackedAdapter.of(LoraAdapter.read(adapter.table(), PackedWeights.Source.of(adapter)::read));
+        int[] ids = tokens(70);
+        try (VectorModel model = new VectorModel(packed, packedAdapter, 1)) {
+            assertMatchesLibtorch(logits(model, ids), ids, base, adapter);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"F32", "BF16"})
+    void shouldGiveTheSameBitsWithLayerEmbeddingsInPlace(DType type) throws IOException {
+        FlatVectors exact = BlockModels.CARRIED.weights();
+        FlatVectors weights = FlatVectors.zeros(exact.table(), type);
+        for (int vector = 0; vector < exact.buffers().size(); vector++) {
+            if (weights.dtype(vector) == DType.BF16) {
+                Bfloat16.narrow(exact.bytes(vector), weights.bytes(vector));
+            } else {
+                weights.bytes(vector).put(exact.bytes(vector));
+            }
+        }
+        PackedWeights packed = new PackedWeights(weights.table(), false);
+        int[] ids = tokens(30);
+        try (VectorModel model = new VectorModel(packed, 2)) {
+            packed.fill(weights, 2);
+            float[][] inPlace = logits(model, ids);
+            assertThat(packed.embedding(LoraSpec.module(0, ParameterTable.LAYER_EMBEDDING)))
+                    .isNotInstanceOf(PackedMatrix.class);
+
+            packed.fill(PackedWeights.Source.of(weights));
+            assertThat(inPlace).isEqualTo(logits(model, ids));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"WINDOWS", "CARRIED"})
+    void shouldKeepTheBitsOfTheLogitsThatAreAskedFor(BlockModels kind) {
+        int[] ids = tokens(40);
+        try (VectorModel model = new VectorModel(kind.packed(), 2)) {
+            float[][] expected = logits(model, ids);
+            List<VectorModel.SequenceChunk> parts = IntStream.of(25, 30, 3)
+                    .mapToObj(first ->
+                            new VectorModel.SequenceChunk(new PagedCache(kind.spec()), Arrays.copyOf(ids, 30), first))
+                    .toList();
+            model.forward(parts, () -> false);
+
+            List<float[]> rows = new ArrayList<>();
+            model.logits(25, 30, (logits, row) -> rows.add(logits));
+            assertThat(rows).containsExactly(Arrays.copyOfRange(expected, 25, 30));
+            rows.clear();
+            model.logits(63, 90, (logits, row) -> rows.add(logits));
+            assertThat(rows).containsExactly(Arrays.copyOfRange(expected, 3, 30));
+            assertThatThrownBy(() -> model.logits(24, 25, (logits, row) -> {}))
+                    .hasMessage("the last pass was not asked for the logits of row 24");
+            for (VectorModel.SequenceChunk part : parts) {
+                assertThat(feed(model, part.cache(), ids, 40)).isEqualTo(Arrays.copyOfRange(expected, 30, 40));
+            }
+        }
+    }
+
+    @Test
+    void shouldKeepNoPagesForLayersThatReadKeys() {
+        ModelSpec spec = BlockModels.CARRIED.spec();
+        // Two heads and 64 positions in each of the first two layers, with keys of 12 and 24 and values padded to 64.
+        long bytes = 2 * 64 * (12 + 64 + 24 + 64) * Float.BYTES;
+        PagedCache cache = new PagedCache(spec);
+        try (VectorModel model = new VectorModel(BlockModels.CARRIED.packed(), 1)) {
+            feed(model, cache, tokens(30), 30);
+        }
+        assertThat(cache.bytes()).isEqualTo(bytes);
+        assertThat(PagedCache.bytes(spec, 30, 0)).isEqualTo(bytes);
     }
 
     private static void assertMatchesLibtorch(float[][] actual, int[] ids, FlatVectors base, FlatVectors trained) {
