@@ -7,7 +7,9 @@
 tokenizer.
 
 llama.cpp gets a GGUF export of FOLDER: bf16 if config.json says so, f32 otherwise, and q8_0 with --int8.
+--gguf FILE gives it an existing export.
 Both servers stay loaded and take turns. Whole answers are also timed beside transformers in fp32, as one batch.
+--skip leaves out the prefill or the whole answers. The latter load the model a third time.
 Prints one line of JSON for each case, with median tokens per second and the median of the pairs' ratios.
 """
 
@@ -123,8 +125,11 @@ def compare(servers: list[Ask], a: argparse.Namespace, threads: int) -> None:
             seconds(ask, prompts, 8, ends)
         pairs = [[decode(ask, prompts) for ask in servers] for _ in range(a.pairs)]
         report({"threads": threads, "case": "decode", "sequences": count, "positions": positions}, pairs)
-    pairs = [[PREFILL / seconds(ask, [prompt(PREFILL)], 1, ends) for ask in servers] for _ in range(a.pairs)]
-    report({"threads": threads, "case": "prefill", "positions": PREFILL}, pairs)
+    if "prefill" not in a.skip:
+        pairs = [[PREFILL / seconds(ask, [prompt(PREFILL)], 1, ends) for ask in servers] for _ in range(a.pairs)]
+        report({"threads": threads, "case": "prefill", "positions": PREFILL}, pairs)
+    if "answer" in a.skip:
+        return
     sides = [lambda prompts: seconds(servers[0], prompts, NEW_TOKENS, ends), transformers_seconds(a.model, threads)]
     for count in (1, SEQUENCES):
         batches = [[prompt(min(POSITIONS)) for _ in range(count)] for _ in range(a.pairs)]
@@ -174,6 +179,8 @@ def main() -> None:
     source = parser.add_mutually_exclusive_group(required=True)
     source.add_argument("--model")
     source.add_argument("--config")
+    parser.add_argument("--gguf")
+    parser.add_argument("--skip", nargs="+", default=[], choices=["prefill", "answer"])
     parser.add_argument("--int8", action="store_true")
     parser.add_argument("--threads", type=int, nargs="+", default=[1, 2])
     parser.add_argument("--decode", nargs="+", default=DECODE, choices=DECODE, help="sequences x positions")
@@ -181,7 +188,7 @@ def main() -> None:
     a = parser.parse_args()
     with tempfile.TemporaryDirectory() as folder:
         a.model = a.model or random_model(a.config, Path(folder, "model"))
-        measure(a, export(a, folder))
+        measure(a, a.gguf or export(a, folder))
 
 
 if __name__ == "__main__":

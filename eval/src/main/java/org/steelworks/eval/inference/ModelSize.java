@@ -1,12 +1,12 @@
 package org.steelworks.eval.inference;
 
-import java.util.function.Predicate;
-import java.util.function.Function;
-import org.steelworks.core.model.Parameter;
 import java.io.IOException;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.Nf4Source;
 import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.gpu.generate.VectorDecoder;

@@ -1,20 +1,20 @@
 package org.steelworks.eval.inference;
 
-import org.steelworks.checkpoint.format.ElementType;
-import org.steelworks.core.model.Nf4Layout;
-import org.steelworks.core.model.Parameter;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import org.steelworks.checkpoint.format.ElementType;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.huggingface.Nf4Source;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
+import org.steelworks.core.model.Nf4Layout;
+import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.gpu.vector.PackedWeights;
 

@@ -1,17 +1,5 @@
 package org.steelworks.eval.inference;
 
-import org.steelworks.checkpoint.huggingface.WeightSource;
-import org.steelworks.checkpoint.huggingface.Nf4Source;
-import org.steelworks.gpu.kernel.DeviceSettings;
-import org.steelworks.gpu.kernel.DeviceThread;
-import org.steelworks.checkpoint.huggingface.ModelImport;
-import org.steelworks.core.spec.Thinking;
-import org.steelworks.core.model.ParameterInit;
-import org.steelworks.core.tensor.DType;
-import org.steelworks.checkpoint.huggingface.ModelCard;
-import org.steelworks.checkpoint.huggingface.ModelExport;
-import org.steelworks.core.recipe.ModelConfigReader;
-import org.steelworks.core.spec.ModelSpec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
@@ -22,6 +10,18 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.checkpoint.huggingface.ModelCard;
+import org.steelworks.checkpoint.huggingface.ModelExport;
+import org.steelworks.checkpoint.huggingface.ModelImport;
+import org.steelworks.checkpoint.huggingface.Nf4Source;
+import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.core.model.ParameterInit;
+import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.Thinking;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.gpu.kernel.DeviceSettings;
+import org.steelworks.gpu.kernel.DeviceThread;
 
 /** Tests the memory estimates of the CPU decoder with a Gemma 4 whose files are in bf16. No size needs padding. */
 class ModelSizeTest {

@@ -1,8 +1,8 @@
 package org.steelworks.gpu.plan;
 
-import org.steelworks.core.model.VectorKind;
 import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.model.VectorKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;

@@ -1,10 +1,10 @@
 package org.steelworks.gpu.vector;
 
+import java.nio.ByteBuffer;
+import java.nio.FloatBuffer;
+import org.steelworks.core.model.Parameter;
 import org.steelworks.core.tensor.Bfloat16;
 import org.steelworks.core.tensor.DType;
-import java.nio.FloatBuffer;
-import java.nio.ByteBuffer;
-import org.steelworks.core.model.Parameter;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /** A matrix of which a pass reads only the rows of its tokens. Thread-safe. */

@@ -34,7 +34,9 @@ final class LayerInputCores {
                 int input = u.offset(row);
                 embedding.row(pass.ids()[row], u.values, input);
                 addContext(layer, pass.tokenIndices()[row], u.values, input);
-                workspace.gating(thread).multiply(curve, z.values, z.offset(row), u.values, input, u.values, input, u.width);
+                workspace
+                        .gating(thread)
+                        .multiply(curve, z.values, z.offset(row), u.values, input, u.values, input, u.width);
             });
         };
     }

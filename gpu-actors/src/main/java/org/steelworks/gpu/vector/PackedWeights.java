@@ -1,8 +1,5 @@
 package org.steelworks.gpu.vector;
 
-import org.steelworks.core.model.VectorKind;
-import org.steelworks.core.model.FlatVector;
-import java.util.function.Function;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -10,11 +7,14 @@ import java.nio.ByteOrder;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.model.VectorKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.Bfloat16;
 import org.steelworks.core.tensor.DType;
@@ -124,7 +124,9 @@ public final class PackedWeights {
         borrowLayerEmbeddings(weights);
         Source source = Source.of(weights);
         List<Scratch> scratches = Stream.generate(Scratch::new).limit(threads).toList();
-        List<Parameter> parameters = table.parameters().stream().filter(parameter -> !borrowed.containsKey(parameter.name())).toList();
+        List<Parameter> parameters = table.parameters().stream()
+                .filter(parameter -> !borrowed.containsKey(parameter.name()))
+                .toList();
         try (ComputeThreads packers = new ComputeThreads(threads)) {
             packers.run(parameters.size(), (index, thread) -> {
                 try {

@@ -1,6 +1,5 @@
 package org.steelworks.gpu.plan;
 
-import org.steelworks.gpu.fixture.BlockModels;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,6 +18,7 @@ import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.fixture.BlockModels;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.TinyModels;
 
@@ -234,7 +234,8 @@ class MemoryPlanTest {
     @Test
     void shouldCountNoCopyOfTheLayersOwnEmbeddingsForRollouts() {
         ParameterTable carried = ParameterTable.of(BlockModels.CARRIED.spec());
-        MemoryPlan plan = MemoryPlan.of(carried, trainSpec(TrainSpec.Precision.FP32, 0), 1, 1, 48, grpo(2, 16), 256, true);
+        MemoryPlan plan =
+                MemoryPlan.of(carried, trainSpec(TrainSpec.Precision.FP32, 0), 1, 1, 48, grpo(2, 16), 256, true);
 
         assertThat(plan.computeWeights()).isEqualTo(4 * (carried.elements() - 6 * 50 * 10));
     }

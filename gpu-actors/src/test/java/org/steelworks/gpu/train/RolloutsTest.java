@@ -1,8 +1,5 @@
 package org.steelworks.gpu.train;
 
-import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.gpu.fixture.BlockModels;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Arrays;
@@ -10,13 +7,16 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.fixture.BlockModels;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -55,7 +55,8 @@ class RolloutsTest {
     /** The CPU decoder reads the layers' own embeddings in place, and equal weights are not packed again. */
     @Test
     void shouldNotReadTheBuffersOfEarlierWeights() {
-        RunSetup setup = setup(SeparateDeviceMemoryTest.setup("raw_raw", TrainSpec.Precision.FP32), BlockModels.CARRIED.spec());
+        RunSetup setup =
+                setup(SeparateDeviceMemoryTest.setup("raw_raw", TrainSpec.Precision.FP32), BlockModels.CARRIED.spec());
         List<Rollouts.Group> groups =
                 List.of(new Rollouts.Group(new int[] {3, 4}, List.of(new Sampling(1, 0, 1, 1, 1)), 24));
         FlatVectors earlier = BlockModels.CARRIED.weights();
@@ -64,10 +65,16 @@ class RolloutsTest {
                     DeviceVectors first = decoder.bind(earlier);
                     DeviceVectors second = decoder.bind(BlockModels.CARRIED.weights());
                     Rollouts rollouts = new Rollouts(decoder, setup, 1)) {
-                int[] expected = rollouts.generate(groups, first, Set.of(), () -> false).get(0).get(0).ids();
+                int[] expected = rollouts.generate(groups, first, Set.of(), () -> false)
+                        .get(0)
+                        .get(0)
+                        .ids();
                 earlier.buffers().forEach(buffer -> buffer.put(new byte[buffer.remaining()]));
 
-                assertThat(rollouts.generate(groups, second, Set.of(), () -> false).get(0).get(0).ids())
+                assertThat(rollouts.generate(groups, second, Set.of(), () -> false)
+                                .get(0)
+                                .get(0)
+                                .ids())
                         .isEqualTo(expected);
             }
         });
@@ -89,16 +96,7 @@ class RolloutsTest {
                 List.of(),
                 false,
                 false);
-        return new RunSetup(
-                        baseSetup.run(),
-                        model,
-                        baseSetup.train(),
-                        26,
-                        "",
-                        "",
-                        1,
-                        0,
-                        new ObjectiveSpec(40, grpo));
+        return new RunSetup(baseSetup.run(), model, baseSetup.train(), 26, "", "", 1, 0, new ObjectiveSpec(40, grpo));
     }
 
     private static List<String> generateCompletions(

@@ -1,14 +1,12 @@
 package org.steelworks.gpu.vector;
 
-import java.nio.FloatBuffer;
-import org.steelworks.core.model.Parameter;
-import org.steelworks.core.tensor.Bfloat16;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.FloatBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -20,12 +18,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.model.LoraAdapter;
+import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.Bfloat16;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.fixture.BlockModels;
 import org.steelworks.gpu.fixture.OnDevice;
