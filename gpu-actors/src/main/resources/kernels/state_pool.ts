@@ -105,7 +105,35 @@ def attention_step(self, inputs: List[Tensor], states: List[Tensor], scale: floa
     return u * torch.sigmoid(gate) if gate.numel() != 0 else u
 
 
+# Returns the transpose of the matrix of block_part that has K columns, with one operator instead of three.
+def transposed_part(self, flat: Tensor, plan: List[int], at: int, K: int) -> Tensor:
+    return flat.as_strided([K, plan[at + 1] // K], [1, K], flat.storage_offset() + plan[at])
+
+
+# Returns the result of block_project for a joined adapter. Each operator, even a view, adds to the time of a step.
+def step_project(
+    self,
+    x_RK: Tensor,
+    weights: Tensor,
+    adapter: Tensor,
+    plan: List[int],
+    is_out: bool,
+    factors: Tensor,
+    dims: List[int],
+) -> Tensor:
+    if plan[(OUT_BIAS if is_out else IN_BIAS) + 1] != 0:
+        return self.block_project(x_RK, weights, adapter, plan, is_out, factors, dims)[0]
+    K, a_at = x_RK.size(1), OUT_A if is_out else IN_A
+    y = torch.mm(x_RK, self.transposed_part(weights, plan, OUT_WEIGHT if is_out else IN_WEIGHT, K))
+    if adapter.numel() != 0 and plan[a_at + 1] != 0:
+        low = torch.mm(x_RK, self.transposed_part(adapter, plan, a_at, K))
+        b = self.transposed_part(adapter, plan, LINEARS + 3 if is_out else LINEARS, low.size(1))
+        y.addmm_(low, b, alpha=float(factors[ADAPTER_SCALE]))
+    return y
+
+
 # Runs a block on one token of each row. See block_forward for the arguments. Only a mixer has states.
+# `adapter` and the plan are those of joined_adapter, unless the adapter is empty.
 # Returns the block's output, and then the stacks that replace `states`. Attention has none.
 # A layer that reads keys gets the pool of their source, and writes the same values to the same place again.
 def block_step(
@@ -113,7 +141,7 @@ def block_step(
     h_R1D: Tensor,
     weights: Tensor,
     small: Tensor,
-    flat_adapter: Tensor,
+    adapter: Tensor,
     block_plan: Tensor,
     factors: Tensor,
     layout: Tensor,
@@ -125,9 +153,8 @@ def block_step(
 ) -> List[Tensor]:
     dims, plan = self.to_ints(layout), self.to_ints(block_plan)
     R = h_R1D.size(0)
-    adapter = flat_adapter.to(weights.dtype)
     x_RD = self.block_norm(h_R1D, self.block_part(small, plan, PRE_NORM), factors).view(R, -1).to(weights.dtype)
-    z = self.block_project(x_RD, weights, adapter, plan, False, factors, dims)[0].view(R, 1, -1)
+    z = self.step_project(x_RD, weights, adapter, plan, False, factors, dims).view(R, 1, -1)
     z = self.with_carried(z, carried)
     own = self.block_part(small, plan, CORE_PARAMETERS)
     if states is None:
@@ -139,7 +166,7 @@ def block_step(
         results = self.convolution_span(z, own, states, plan)
     else:
         results = self.delta_span(z, own, states, plan, factors)
-    y = self.block_project(results[0].reshape(R, -1), weights, adapter, plan, True, factors, dims)[0]
+    y = self.step_project(results[0].reshape(R, -1), weights, adapter, plan, True, factors, dims)
     branch = self.block_norm(y, self.block_part(small, plan, POST_NORM), factors).view(R, 1, -1)
     out = torch.add(h_R1D, branch, alpha=float(factors[RESIDUAL_MULTIPLIER]))
     return [out] + results[1:] + self.handed_on(z, own, [cos, sin, query_scale], plan, factors, dims)
