@@ -132,12 +132,12 @@ public record SelfTestCase(
         RopeSpec rope = narrow.maxPositions() < SEQUENCE_LENGTH
                 ? RopeSpec.unscaled(model.rope().theta())
                 : model.rope();
-        return LayerSamples.oneOfEachType(narrow.toBuilder()
+        return SelfTestSize.withModerateScores(LayerSamples.oneOfEachType(narrow.toBuilder()
                 .window(Math.min(WINDOW, model.attention().window()))
                 .rope(rope)
                 .rmsNormEps(rule == null ? model.rmsNormEps() : DELTA_RULE_EPS)
                 .blocks(blocks.build())
-                .build());
+                .build()));
     }
 
     private static ModelSpec narrowed(ModelSpec model) {

@@ -1,5 +1,7 @@
 package org.steelworks.gpu.selftest;
 
+import org.steelworks.core.spec.BlockSpec;
+import org.steelworks.core.spec.LayerType;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.steelworks.core.model.LayerSamples;
@@ -37,12 +39,29 @@ final class SelfTestSize {
     private SelfTestSize() {}
 
     static ModelSpec oneOfEachType(ModelSpec model) {
-        ModelSpec sample = LayerSamples.oneOfEachType(model);
+        ModelSpec sample = withModerateScores(LayerSamples.oneOfEachType(model));
         return model.blocks().deltaRule() == null
                 ? sample
                 : sample.toBuilder()
                         .rmsNormEps(DELTA_RULE_EPS / model.blocks().deltaRule().keySize())
                         .build();
+    }
+
+    /**
+     * Gemma 4 does not scale its attention scores, and has learned small gains for its keys instead. With gains near 1,
+     * each query would see one key, and rounding would decide which.
+     */
+    static ModelSpec withModerateScores(ModelSpec model) {
+        double usual = 1 / StrictMath.sqrt(model.attentionOf(LayerType.FULL_ATTENTION).headSize());
+        BlockSpec.Multipliers given = model.blocks().multipliers();
+        if (model.blocks().fullHeadSize() == 0 || given.attention() <= usual) {
+            return model;
+        }
+        BlockSpec.Multipliers moderate =
+                new BlockSpec.Multipliers(given.embedding(), given.residual(), usual, given.logitDivisor());
+        return model.toBuilder()
+                .blocks(model.blocks().toBuilder().multipliers(moderate).build())
+                .build();
     }
 
     /** Returns the largest form of the micro-batch whose reference fits into the memory that the run is planned for. */

@@ -3,6 +3,11 @@ package org.steelworks.gpu.selftest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.steelworks.core.spec.TrainSpec.Precision.BF16_MIXED;
 
+import org.steelworks.core.model.FlatVector;
+import org.steelworks.core.model.VectorKind;
+import org.steelworks.core.spec.BlockSpec;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.recipe.ModelConfigReader;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,6 +56,25 @@ class SelfTestSizeTest {
 
         assertThat(compared.table().spec()).isEqualTo(model.withSize(1, 512 + 384));
         assertThat(List.of(compared.rows(), compared.length())).containsExactly(1, 192);
+    }
+
+    /** The embeddings of these four layers would take 1 GiB in fp32. */
+    @Test
+    void shouldKeepReadersAndLayerInputsButNotTheirRowsOnACpu() {
+        ModelSpec model = ModelConfigReader.read(
+                """
+                {"model_type": "gemma4_text", "vocab_size": 256000, "num_hidden_layers": 35,
+                 "num_kv_shared_layers": 20, "use_double_wide_mlp": true}""",
+                "config.json");
+        ParameterTable table = SelfTestSize.compared(batch(model, 1, 2048), TrainSpec.Device.CPU)
+                .table();
+
+        assertThat(table.spec().blocks().sharedKeys()).isEqualTo(new BlockSpec.SharedKeys(2, true));
+        assertThat(table.vectors())
+                .filteredOn(vector -> vector.kind() == VectorKind.LOOKUP)
+                .extracting(FlatVector::length)
+                .hasSize(4)
+                .containsOnly(512L * 256);
     }
 
     /** A head of width 4,096 is split into blocks of 65,535 rows. */

@@ -32,13 +32,16 @@ public final class FlopCount {
     public static double ofSequence(ModelSpec model, int tokens) {
         ParameterTable trainable = ParameterTable.of(model);
         ParameterTable table = trainable.base();
-        double weightMacs = headMacs(model, tokens);
+        Parameter context = table.find(ParameterTable.CONTEXT_PROJECTION);
+        double weightMacs = headMacs(model, tokens) + (context == null ? 0 : (double) tokens * context.length());
         double coreMacs = 0;
         for (int layer = 0; layer < model.layers(); layer++) {
-            for (Block.Linear linear : Block.mixer(model, layer).linears()) {
-                weightMacs += (double) tokens * linear.weights();
+            for (Block block : Block.of(model, layer)) {
+                for (Block.Linear linear : block.linears()) {
+                    weightMacs += (double) tokens * linear.weights();
+                }
             }
-            weightMacs += feedForwardMacs(table, tokens);
+            weightMacs += model.feedForward().isSwiGlu() ? 0 : feedForwardMacs(table, tokens);
             coreMacs += coreMacs(model, layer, tokens);
         }
         return model.hasLora()
@@ -68,7 +71,7 @@ public final class FlopCount {
                 int window = model.windowOf(layer);
                 double beyondWindow = window == 0 ? 0 : Math.max(0, tokens - window);
                 yield (tokens * tokens - beyondWindow * beyondWindow)
-                        * model.attention().queryWidth();
+                        * model.attentionOf(layer).queryWidth();
             }
             case LINEAR_ATTENTION -> {
                 // A token reads the memory with its key and with its query, and writes it once.
@@ -79,6 +82,7 @@ public final class FlopCount {
         };
     }
 
+    /** The products of one of Steel-LLM's variants of the MLP. */
     private static double feedForwardMacs(ParameterTable table, double tokens) {
         FeedForwardSpec spec = table.spec().feedForward();
         double expertParameters = (double) table.length(LayerPart.MLP_IN) + table.length(LayerPart.MLP_OUT);

@@ -1,5 +1,7 @@
 package org.steelworks.core.model;
 
+import org.steelworks.core.spec.FeedForwardSpec;
+import java.util.stream.IntStream;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -17,6 +19,8 @@ import org.steelworks.core.spec.ModelSpec;
  * because they may lack a type. Pure.
  */
 public final class LayerSamples {
+    private static final int MAX_WIDTH_STEP = 64;
+
     private LayerSamples() {}
 
     /** Returns the number of layers of each type that the model has. */
@@ -42,25 +46,55 @@ public final class LayerSamples {
         return mean;
     }
 
-    /** Returns the model with another vocabulary size, and with layers of only one of its types. */
+    /**
+     * Returns the model with another vocabulary size, and with layers of only one of its types. They are all alike, so
+     * that each adds the same cost: they have their own keys, and the mean MLP width of their type.
+     */
     public static ModelSpec ofType(ModelSpec model, LayerType type, int layers, int vocabSize) {
-        return withLayers(model.withSize(layers, vocabSize), Collections.nCopies(layers, type));
+        ModelSpec alike = model.blocks().sharedKeys() == null
+                ? model
+                : model.toBuilder().feedForward(meanMlp(model, type)).build();
+        return withLayers(alike.withSize(layers, vocabSize), Collections.nCopies(layers, type), 0);
     }
 
-    /** Returns the model with one layer of each of its types. */
+    /** The width stays as well aligned as the model's, because products of other widths are slower. */
+    private static FeedForwardSpec meanMlp(ModelSpec model, LayerType type) {
+        FeedForwardSpec mlp = model.feedForward();
+        double mean = IntStream.range(0, model.layers())
+                .filter(layer -> model.layerType(layer) == type)
+                .map(model::innerSizeOf)
+                .average()
+                .orElse(mlp.innerSize());
+        int step = Math.min(MAX_WIDTH_STEP, Integer.lowestOneBit(mlp.innerSize()));
+        return FeedForwardSpec.swiGlu((int) Math.round(mean / step) * step, mlp.bias());
+    }
+
+    /** Returns the model with one layer of each of its types, and then one reader for each type that has readers. */
     public static ModelSpec oneOfEachType(ModelSpec model) {
-        List<LayerType> types = List.copyOf(counts(model).keySet());
-        return withLayers(model.withSize(types.size(), model.vocabSize()), types);
+        List<LayerType> readers = IntStream.range(0, model.layers())
+                .filter(model::readsKeys)
+                .mapToObj(model::layerType)
+                .distinct()
+                .sorted()
+                .toList();
+        List<LayerType> types = new ArrayList<>(counts(model).keySet());
+        types.addAll(readers);
+        return withLayers(model.withSize(types.size(), model.vocabSize()), types, readers.size());
     }
 
-    private static ModelSpec withLayers(ModelSpec model, List<LayerType> types) {
+    private static ModelSpec withLayers(ModelSpec model, List<LayerType> types, int readers) {
         if (model.blocks().equals(BlockSpec.STANDARD)) {
             return model;
         }
+        BlockSpec.SharedKeys shared = model.blocks().sharedKeys();
+        BlockSpec.LayerInputs inputs = model.blocks().layerInputs();
         ModelSpec sample = model.toBuilder()
                 .blocks(model.blocks().toBuilder()
                         .layerTypes(types)
                         .layersWithoutRope(List.of())
+                        .sharedKeys(shared == null || readers == 0 ? null : new BlockSpec.SharedKeys(readers, shared.widensMlp()))
+                        // No token reads the spare rows, which may be far more than a cut vocabulary.
+                        .layerInputs(inputs == null ? null : new BlockSpec.LayerInputs(inputs.size(), 0))
                         .paddingRow(Math.min(model.blocks().paddingRow(), model.vocabSize() - 1))
                         .build())
                 .build();

@@ -6,6 +6,7 @@ import static org.steelworks.core.spec.LayerType.FULL_ATTENTION;
 import static org.steelworks.core.spec.LayerType.LINEAR_ATTENTION;
 import static org.steelworks.core.spec.LayerType.SLIDING_ATTENTION;
 
+import java.util.stream.IntStream;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -40,6 +41,48 @@ class LayerSamplesTest {
                     .paddingRow(49)
                     .build())
             .build();
+
+    /** Layers 3 to 5 are readers. */
+    private static final ModelSpec SHARING = MODEL.toBuilder()
+            .blocks(BlockSpec.builder()
+                    .layerTypes(List.of(SLIDING_ATTENTION, SLIDING_ATTENTION, FULL_ATTENTION))
+                    .fullHeadSize(8)
+                    .sharedKeys(new BlockSpec.SharedKeys(3, true))
+                    .layerInputs(new BlockSpec.LayerInputs(2, 1_000_000))
+                    .build())
+            .build();
+
+    @Test
+    void aSampleHasAProducerAndAWideReaderOfEachType() {
+        ModelSpec sample = LayerSamples.oneOfEachType(SHARING);
+
+        assertThat(IntStream.range(0, sample.layers()).map(sample::keySource)).containsExactly(0, 1, 0, 1);
+        assertThat(IntStream.range(0, sample.layers()).map(sample::innerSizeOf)).containsExactly(12, 12, 24, 24);
+        assertThat(sample.blocks().layerInputs()).isEqualTo(new BlockSpec.LayerInputs(2, 0));
+        assertThat(LayerSamples.oneOfEachType(sample)).isEqualTo(sample);
+    }
+
+    @Test
+    void theLayersOfOneTypeAreAlikeAndHaveItsMeanWidth() {
+        ModelSpec model =
+                SHARING.toBuilder().feedForward(FeedForwardSpec.swiGlu(128)).build();
+        ModelSpec sample = LayerSamples.ofType(model, SLIDING_ATTENTION, 5, 10);
+
+        assertThat(IntStream.range(0, 5).filter(sample::readsKeys)).isEmpty();
+        assertThat(IntStream.range(0, 5).map(sample::innerSizeOf)).containsOnly(192);
+    }
+
+    /**
+     * Full attention has twice the weights and products of the small heads. A reader lacks a third of those weights, and has twice
+     * the MLP. Each layer has 32 weights for its own input, and 16 in the projection of the context.
+     */
+    @Test
+    void theFlopsFollowEachLayersHeadsWidthAndKeys() {
+        int attention = 2 * 192 + 384 + 2 * 128 + 256;
+
+        assertThat(FlopCount.ofSequence(SHARING, 10))
+                .isEqualTo(6.0 * (10 * (attention + 9 * 288 + 6 * (32 + 16) + 400) + 4 * 512 + 2 * 1600));
+    }
 
     @Test
     void samplesHaveTheTypesThatTheFirstLayersLack() {
