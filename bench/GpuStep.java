@@ -46,6 +46,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.spec.TrainSpec.Kernels;
 import org.steelworks.core.tensor.BufferSource;
+import org.steelworks.core.tensor.SharedReadOnlyBuffer;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -79,6 +80,11 @@ final class GpuStep {
     private static final StateSource ZEROS = new StateSource() {
         @Override
         public void read(Base base, Bucket bucket, ByteBuffer weights, ByteBuffer first, ByteBuffer second) {}
+
+        @Override
+        public String initialWeightsId() {
+            return "zeros";
+        }
 
         @Override
         public StateSource frozenBaseSource() {
@@ -270,7 +276,7 @@ final class GpuStep {
                 .filter(layer -> Block.mixer(model, layer).core() == Block.Core.ATTENTION)
                 .mapToObj(layer -> Map.of(
                         "heads", model.attention().heads(),
-                        "head_size", model.attention().headSize(),
+                        "head_size", model.attentionOf(layer).headSize(),
                         "window", model.windowOf(layer)))
                 .toList();
     }
@@ -438,6 +444,21 @@ final class GpuStep {
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
+        }
+
+        /** The frozen weights that a GPU leaves on the host are zeros too. */
+        @Override
+        public SharedReadOnlyBuffer sharedReadOnly(String name, long bytes, SharedReadOnlyBuffer.Filler filler) {
+            ByteBuffer zeros = allocate(bytes);
+            return new SharedReadOnlyBuffer() {
+                @Override
+                public ByteBuffer bytes() {
+                    return zeros;
+                }
+
+                @Override
+                public void close() {}
+            };
         }
 
         @Override

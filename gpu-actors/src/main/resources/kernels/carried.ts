@@ -67,11 +67,18 @@ def context_backward(
     return de_BSD.add_(self.linear_input_grad(dy_NO, weight.view(-1, D), dims).view_as(de_BSD))
 
 
+# Returns the tokens' rows [B, S, L, P] of embeddings that are in the host's memory, with one copy to the device.
+def rows_from_host(self, context: Tensor, ids_BS: Tensor, embeddings: List[Tensor]) -> Tensor:
+    ids = ids_BS.cpu()
+    rows = [torch.embedding(embedding.view(-1, context.size(3)), ids) for embedding in embeddings]
+    return torch.stack(rows, dim=2).to(context.device)
+
 # Returns a layer's own input [B, S, P], from its slice of the context and the tokens' rows of its embedding.
+# `embedding` is the layer's flat vector, or the result of rows_from_host.
 def layer_input(self, context: Tensor, ids_BS: Tensor, embedding: Tensor, layout: Tensor) -> Tensor:
-    P = context.size(3)
-    rows = torch.embedding(embedding.view(-1, P), ids_BS)
-    return torch.add(context.select(2, int(layout[LAYER])), rows.float(), alpha=float(P) ** 0.5).mul_(0.5**0.5)
+    P, layer = context.size(3), int(layout[LAYER])
+    rows = torch.embedding(embedding.view(-1, P), ids_BS) if embedding.dim() == 1 else embedding.select(2, layer)
+    return torch.add(context.select(2, layer), rows.float(), alpha=float(P) ** 0.5).mul_(0.5**0.5)
 
 
 # Backward pass of layer_input. Overwrites its gradient d.

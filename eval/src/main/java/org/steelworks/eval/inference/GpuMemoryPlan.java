@@ -48,7 +48,7 @@ public final class GpuMemoryPlan {
     public static Optional<String> rejectionReason(
             String name, ModelSize size, GpuBudget gpu, int batchSize, int positions) {
         return CudaSupportRule.unsupportedReason(
-                        size.spec().attention().headSize(), size.device().precision(), gpu.capability())
+                        CudaSupportRule.leastAlignedHeadSize(size.spec()), size.device().precision(), gpu.capability())
                 .or(() -> size.onGpu(batchSize)
                         .rejectionReason(gpu, positions)
                         .map(requirement -> "the model " + name + " " + requirement));

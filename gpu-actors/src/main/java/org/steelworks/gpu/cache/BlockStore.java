@@ -30,7 +30,7 @@ public abstract class BlockStore implements KvStore {
     }
 
     private static final class History {
-        /** By position, the states of the layers that forget. Those of full attention are empty tensors. */
+        /** By position, the states of the layers that forget. Those of the others are empty tensors. */
         final NavigableMap<Integer, List<DeviceTensor>> snapshots = new TreeMap<>();
         /** Whether a pass has changed the states of only some layers. */
         boolean interrupted;
@@ -162,8 +162,7 @@ public abstract class BlockStore implements KvStore {
     }
 
     boolean forgets(int layer) {
-        // A layer that reads its keys has an empty state, which cannot be cut.
-        return spec.layerType(layer) != LayerType.FULL_ATTENTION || spec.readsKeys(layer);
+        return spec.layerType(layer) != LayerType.FULL_ATTENTION && !spec.readsKeys(layer);
     }
 
     DeviceTensor spans(int sequences, int rows, int tokens, TensorScope scope) {

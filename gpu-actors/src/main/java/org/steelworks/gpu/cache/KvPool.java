@@ -48,12 +48,15 @@ public final class KvPool implements KvStore {
     /** The positions that {@link #reserve} has promised to caches that are not open yet. */
     private long reserved;
 
-    /** @param onEmpty runs when the last cache is closed */
-    public KvPool(KernelLibrary library, DecodingPlan plan, int layerCount, Runnable onEmpty) {
+    /**
+     * @param attention the heads of the pool's layers
+     * @param onEmpty runs when the last cache is closed
+     */
+    public KvPool(KernelLibrary library, DecodingPlan plan, AttentionSpec attention, int layerCount, Runnable onEmpty) {
         this.layerCount = layerCount;
         this.library = library;
         this.plan = plan;
-        this.attention = plan.model().attention();
+        this.attention = attention;
         this.onEmpty = onEmpty;
     }
 

@@ -44,7 +44,7 @@ public final class StateCaches extends BlockStore {
         replace(
                 statesOf(to),
                 collect(layer ->
-                        forgets(layer) ? share(ofLayer(forgetting, layer), 0) : share(ofLayer(current, layer), end)));
+                        forgets(layer) ? share(ofLayer(forgetting, layer), 0) : share(ofLayer(current, layer), spec.readsKeys(layer) ? 0 : end)));
     }
 
     @Override

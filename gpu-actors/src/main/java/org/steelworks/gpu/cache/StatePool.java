@@ -1,6 +1,7 @@
 package org.steelworks.gpu.cache;
 
 import java.nio.ByteBuffer;
+import org.steelworks.core.spec.LayerType;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -24,6 +25,7 @@ import org.steelworks.gpu.tensor.TensorScope;
  *   <li>Windows have a second pool. A sequence's range there is a ring of at most the window's length, in which a new
  *       position overwrites the one that has left the window. The order of the keys depends only on the position.
  *   <li>Convolutions and the delta rule have a {@link StateStack}.
+ *   <li>A layer that reads the keys of another one has no state.
  * </ul>
  *
  * <p>A prompt is computed as with {@link StateCaches}, and its states are then written here. See
@@ -37,7 +39,8 @@ public final class StatePool extends BlockStore {
     private enum Home {
         FULL,
         RING,
-        STACK
+        STACK,
+        NONE
     }
 
     /** A sequence's ranges in the two pools. */
@@ -58,7 +61,7 @@ public final class StatePool extends BlockStore {
         super(library, plan.model(), spans);
         Map<Home, Integer> counts = new EnumMap<>(Home.class);
         for (int layer = 0; layer < spec.layers(); layer++) {
-            Home home =
+            Home home = spec.readsKeys(layer) ? Home.NONE :
                     switch (spec.layerType(layer)) {
                         case FULL_ATTENTION -> Home.FULL;
                         case SLIDING_ATTENTION -> Home.RING;
@@ -68,8 +71,8 @@ public final class StatePool extends BlockStore {
             indices.add(counts.merge(home, 1, Integer::sum) - 1);
         }
         this.window = counts.containsKey(Home.RING) ? spec.attention().window() : 1;
-        this.full = new KvPool(library, plan, counts.getOrDefault(Home.FULL, 0), onEmpty);
-        this.rings = new KvPool(library, plan, counts.getOrDefault(Home.RING, 0), () -> {});
+        this.full = new KvPool(library, plan, spec.attentionOf(LayerType.FULL_ATTENTION), counts.getOrDefault(Home.FULL, 0), onEmpty);
+        this.rings = new KvPool(library, plan, spec.attentionOf(LayerType.SLIDING_ATTENTION), counts.getOrDefault(Home.RING, 0), () -> {});
         this.stack = new StateStack(library, TENSORS_PER_LAYER * counts.getOrDefault(Home.STACK, 0), this::interrupt);
     }
 
@@ -185,6 +188,7 @@ public final class StatePool extends BlockStore {
                         case FULL -> ofFull.apply(indices.get(layer));
                         case RING -> ofRings.apply(indices.get(layer));
                         case STACK -> ofLayer(stacks, indices.get(layer));
+                        case NONE -> List.of();
                     };
                 },
                 (layer, state) -> {

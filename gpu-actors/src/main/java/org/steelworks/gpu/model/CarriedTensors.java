@@ -1,5 +1,7 @@
 package org.steelworks.gpu.model;
 
+import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +23,8 @@ final class CarriedTensors {
     private final Map<Integer, DeviceTensor> gradients = new HashMap<>();
     private final Map<Integer, List<DeviceTensor>> pastStates = new HashMap<>();
 
+    private @Nullable DeviceTensor rows;
+
     /** @param scope the scope of the pass, which owns all tensors */
     CarriedTensors(KernelLibrary library, DeviceTensor ids, TensorScope scope) {
         this.library = library;
@@ -31,6 +35,15 @@ final class CarriedTensors {
     /** The tokens of the pass. */
     DeviceTensor ids() {
         return ids;
+    }
+
+    /** Takes over the tokens' rows of all layers' own embeddings. */
+    void keepRows(DeviceTensor ofAllLayers) {
+        rows = scope.own(ofAllLayers);
+    }
+
+    Optional<DeviceTensor> rows() {
+        return Optional.ofNullable(rows);
     }
 
     /** Takes over a section's tensor. A recomputed one has the values of the first, and is dropped. */

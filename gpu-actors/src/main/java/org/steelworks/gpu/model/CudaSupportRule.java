@@ -1,5 +1,7 @@
 package org.steelworks.gpu.model;
 
+import org.steelworks.core.spec.LayerType;
+import org.steelworks.core.spec.ModelSpec;
 import java.util.Optional;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.plan.GpuBudget;
@@ -11,6 +13,13 @@ public final class CudaSupportRule {
     private static final int VECTOR_BYTES = 16;
 
     private CudaSupportRule() {}
+
+    /** Of a model's head sizes, returns the one that is refused if any is. */
+    public static int leastAlignedHeadSize(ModelSpec model) {
+        int usual = model.attention().headSize();
+        int full = model.attentionOf(LayerType.FULL_ATTENTION).headSize();
+        return Integer.lowestOneBit(full) < Integer.lowestOneBit(usual) ? full : usual;
+    }
 
     /**
      * Returns the reason and remedy if the GPU cannot run such a model, or empty if it can.

@@ -49,6 +49,9 @@ public final class DeviceVectors implements AutoCloseable {
     /** The matmul vectors that are stored in 4 bits or streamed, by section. They have no tensor. */
     private final Map<Integer, LayerMatrices> quantized = new HashMap<>();
 
+    /** The layers' own embeddings in their order, if they are in the host's memory and the device has its own. */
+    private final List<DeviceTensor> hostLookups = new ArrayList<>();
+
     /** The buffers that tensors view, apart from {@link #host}. */
     private final List<ByteBuffer> viewed = new ArrayList<>();
 
@@ -133,6 +136,11 @@ public final class DeviceVectors implements AutoCloseable {
 
     void put(FlatVector vector, ByteBuffer values) {
         vectors[vector.ordinal()] = scope.own(library.toDevice(values, deviceOnlyType.apply(vector), vector.length()));
+    }
+
+    /** Adds the next layer's own embedding as a view of the values. */
+    void putOnHost(FlatVector vector, ByteBuffer values) {
+        hostLookups.add(scope.own(library.view(values, deviceOnlyType.apply(vector), vector.length())));
     }
 
     void put(FlatVector vector, LayerMatrices matrices) {
@@ -313,7 +321,12 @@ public final class DeviceVectors implements AutoCloseable {
         return base.vectors[base.table.vector(section, VectorKind.FP32).ordinal()];
     }
 
-    /** A layer's own embedding. */
+    /** Returns the layers' own embeddings if the device cannot read them, and otherwise none. */
+    List<DeviceTensor> hostLookups() {
+        return base.hostLookups;
+    }
+
+    /** A layer's own embedding, unless it is among the {@link #hostLookups}. */
     DeviceTensor lookup(int section) {
         return base.vectors[base.table.vector(section, VectorKind.LOOKUP).ordinal()];
     }

@@ -66,7 +66,7 @@ public final class EvaluationKernels {
     /** What the forward pass adds for a layer's own input and its scalar. */
     static List<String> ofCarriedTensors(ModelSpec model) {
         return model.blocks().layerInputs() != null || model.blocks().has(ModuleRole.LAYER_SCALAR)
-                ? List.of("context_forward", "layer_input", "times_layer_scalar")
+                ? List.of("context_forward", "layer_input", "rows_from_host", "times_layer_scalar")
                 : List.of();
     }
 

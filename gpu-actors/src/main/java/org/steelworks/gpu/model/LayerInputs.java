@@ -36,6 +36,10 @@ final class LayerInputs {
                                     factors,
                                     layouts.get(0)));
         }
+        if (!weights.hostLookups().isEmpty()) {
+            carried.keepRows(library.kernel("rows_from_host")
+                    .callWithList(weights.hostLookups(), carried.get(CONTEXT_SECTION), carried.ids()));
+        }
     }
 
     /** Adds the context's share to the gradient of the embedded tokens. */
@@ -65,8 +69,9 @@ final class LayerInputs {
 
     /** Returns the input of a section's layer, which the caller owns. */
     DeviceTensor forward(int section, DeviceVectors weights, CarriedTensors carried) {
+        DeviceTensor embedding = carried.rows().orElseGet(() -> weights.lookup(section));
         return library.kernel("layer_input")
-                .call(carried.get(CONTEXT_SECTION), carried.ids(), weights.lookup(section), layouts.get(section - 1));
+                .call(carried.get(CONTEXT_SECTION), carried.ids(), embedding, layouts.get(section - 1));
     }
 
     /** Overwrites {@code gradient}. */

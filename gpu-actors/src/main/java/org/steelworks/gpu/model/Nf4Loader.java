@@ -1,5 +1,6 @@
 package org.steelworks.gpu.model;
 
+import org.steelworks.gpu.plan.Nf4Plan;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -50,7 +51,7 @@ public final class Nf4Loader {
         }
     }
 
-    /** Provides the host memory in which a CPU keeps a vector. It may already have the values. */
+    /** Provides the host memory in which a vector is kept. It may already have the values. */
     public interface Storage {
         Storage PRIVATE = (vector, bytes, filler) ->
                 SharedReadOnlyBuffer.allocatePrivate(bytes, filler).bytes();
@@ -64,7 +65,7 @@ public final class Nf4Loader {
      * Returns the weights, which the caller closes.
      *
      * @param table the model without an adapter
-     * @param storage unused on a device with its own memory
+     * @param storage on a device with its own memory, used only for the vectors that stay on the host
      */
     public static DeviceVectors load(
             KernelLibrary library,
@@ -86,7 +87,8 @@ public final class Nf4Loader {
                 SharedReadOnlyBuffer.Filler filler =
                         into -> source.read(layout.vector(), merged.subtracting(new Nf4Encoder(layout, into)::put));
                 ByteBuffer stored;
-                if (onHost) {
+                boolean besideDevice = !onHost && Nf4Plan.staysOnHost(layout.vector());
+                if (onHost || besideDevice) {
                     stored = weights.retain(storage.fill(layout.vector(), layout.bytes(), filler));
                 } else {
                     stored = staging.slice(0, (int) layout.bytes()).order(ByteOrder.LITTLE_ENDIAN);
@@ -99,6 +101,8 @@ public final class Nf4Loader {
                                     Nf4Matrices.of(library, layout, stored, levels, weights.scope()),
                                     library,
                                     weights));
+                } else if (besideDevice) {
+                    weights.putOnHost(layout.vector(), stored);
                 } else {
                     weights.put(layout.vector(), stored);
                 }

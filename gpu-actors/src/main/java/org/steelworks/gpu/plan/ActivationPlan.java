@@ -73,9 +73,11 @@ final class ActivationPlan {
         long backwardBytes = general
                 ? blocks.backwardBytes(shape, !onCpu()) + fp32CopyBytes(blocks.maxBlockWeights())
                 : layerBackwardBytes();
-        long lastLayerPeakBytes =
-                checkpointedInputBytes + (savedBytes > 0 ? savedBytes : recomputedLayerBytes) + backwardBytes;
-        long headPeakBytes = checkpointedInputBytes + savedBytes + lmHeadBytes();
+        long carriedBytes = tokens * blocks.carriedBytesPerToken();
+        long lastLayerPeakBytes = carriedBytes + tokens * blocks.carriedGradientBytesPerToken() + Math.max(
+                checkpointedInputBytes + (savedBytes > 0 ? savedBytes : recomputedLayerBytes) + backwardBytes,
+                tokens * blocks.contextTemporaryBytesPerToken());
+        long headPeakBytes = carriedBytes + checkpointedInputBytes + savedBytes + lmHeadBytes();
         return DistillPlan.of(spec, train)
                 .map(distill -> distill.peakBytes(shape, chunkRows, upcastsMatmuls, headPeakBytes, lastLayerPeakBytes))
                 .orElse(Math.max(headPeakBytes, lastLayerPeakBytes));
@@ -180,7 +182,9 @@ final class ActivationPlan {
     /** A chunk of logits with its copies, and any fp32 copy of the LM head. */
     long chunkBytes() {
         long logits = (long) chunkRows * spec.vocabSize();
-        return logits * FP32 * (shape.usesEntropy() ? 2 : 1)
+        // A cap keeps its tanh for the backward pass.
+        int copies = 1 + (shape.usesEntropy() ? 1 : 0) + (spec.blocks().logitCap() != 0 ? 1 : 0);
+        return logits * FP32 * copies
                 + (matmulBytes == BF16 ? logits * BF16 : 0)
                 + fp32CopyBytes(d * spec.vocabSize());
     }

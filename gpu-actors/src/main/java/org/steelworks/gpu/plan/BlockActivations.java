@@ -42,7 +42,39 @@ record BlockActivations(ModelSpec model, int matmulBytes) {
             }
             bytes += (long) FP32 * model.hiddenSize() + matmulBytes * elements;
         }
-        return bytes;
+        // the layer's own input
+        return bytes + FP32 * contextWidth() / model.layers();
+    }
+
+    /** The elements of the context for each token. See {@code kernels/carried.ts}. */
+    private long contextWidth() {
+        BlockSpec.LayerInputs inputs = model.blocks().layerInputs();
+        return inputs == null ? 0 : (long) model.layers() * inputs.size();
+    }
+
+    /**
+     * The bytes for each token that a pass carries beside all its layers: the context, the rows that a GPU gets from
+     * the host, and the shared keys and values.
+     */
+    long carriedBytesPerToken() {
+        return contextWidth() * (FP32 + (model.hasNf4Base() ? matmulBytes : 0)) + matmulBytes * sharedKeyWidth();
+    }
+
+    /** The fp32 sums of their gradients. An adapter needs none for the context. */
+    long carriedGradientBytesPerToken() {
+        return FP32 * (sharedKeyWidth() + (model.hasLora() ? 0 : contextWidth()));
+    }
+
+    /** The temporaries of the context's projection and norm, which no layer runs beside. */
+    long contextTemporaryBytesPerToken() {
+        return 3L * FP32 * contextWidth();
+    }
+
+    private long sharedKeyWidth() {
+        return IntStream.range(0, model.layers())
+                .filter(model::sharesKeys)
+                .mapToLong(layer -> 2 * model.attentionOf(layer).kvWidth())
+                .sum();
     }
 
     /**
@@ -56,15 +88,14 @@ record BlockActivations(ModelSpec model, int matmulBytes) {
         if (mixer.core() != Block.Core.ATTENTION || sharesPrompts || (window != 0 && shape.length() > window)) {
             return 0;
         }
-        AttentionSpec attention = model.attention();
+        AttentionSpec attention = model.attentionOf(layer);
         long normed = attention.qkNorm() ? attention.queryWidth() + attention.kvWidth() : 0;
         // the queries, keys, values and result for all query heads, and the gate with its product
-        return FP32 * (normed + attention.queryWidth() * (isGated(mixer) ? 6 : 4));
+        return FP32 * (normed + attention.queryWidth() * (isGated(mixer, attention) ? 6 : 4));
     }
 
-    private boolean isGated(Block attention) {
-        return attention.inputWidth()
-                > model.attention().queryWidth() + 2 * model.attention().kvWidth();
+    private static boolean isGated(Block block, AttentionSpec attention) {
+        return block.inputWidth() > attention.queryWidth() + 2 * attention.kvWidth();
     }
 
     /** The largest temporaries of any block's backward pass: one core with its graph, and the frame's gradients. */
@@ -73,32 +104,34 @@ record BlockActivations(ModelSpec model, int matmulBytes) {
         long coreBytes = 0;
         for (int layer = 0; layer < model.layers(); layer++) {
             for (Block block : Block.of(model, layer)) {
-                long keys = block.core() == Block.Core.ATTENTION ? keyBytes(model.windowOf(layer), shape) : 0;
+                long keys = block.core() == Block.Core.ATTENTION ? keyBytes(layer, shape) : 0;
                 coreBytes = Math.max(
                         coreBytes,
-                        shape.tokens() * coreBytesPerToken(block) + keys + paddingBytes(block, shape, onGpu));
+                        shape.tokens() * coreBytesPerToken(layer, block) + keys + paddingBytes(layer, block, shape, onGpu));
             }
         }
         return frameBytes + coreBytes;
     }
 
     /** What a mixer needs for the padding of its groups of examples, and for the padded copy of its input. */
-    private long paddingBytes(Block block, PassShape shape, boolean onGpu) {
+    private long paddingBytes(int layer, Block block, PassShape shape, boolean onGpu) {
         if (!shape.hasExamples() || block.core() == Block.Core.GATED_MLP) {
             return 0;
         }
         long padding = Math.min(shape.tokens(), shape.tokens() / 8 + (onGpu ? GPU_PADDING : 0));
-        return padding * coreBytesPerToken(block) + (shape.tokens() + padding) * matmulBytes * block.inputWidth();
+        return padding * coreBytesPerToken(layer, block) + (shape.tokens() + padding) * matmulBytes * block.inputWidth();
     }
 
     /** The largest temporaries of any block's forward pass for each token, without the keys that attention reads. */
     long forwardBytesPerToken() {
-        // Without a graph and gradients, about half of a core's tensors exist at once.
-        return blocks().stream()
-                        .mapToLong(block -> matmulBytes * block.inputWidth() + coreBytesPerToken(block) / 2)
-                        .max()
-                        .orElseThrow()
-                + 6L * FP32 * model.hiddenSize();
+        long bytes = contextTemporaryBytesPerToken();
+        for (int layer = 0; layer < model.layers(); layer++) {
+            for (Block block : Block.of(model, layer)) {
+                // Without a graph and gradients, about half of a core's tensors exist at once.
+                bytes = Math.max(bytes, matmulBytes * block.inputWidth() + coreBytesPerToken(layer, block) / 2);
+            }
+        }
+        return bytes + carriedBytesPerToken() + 6L * FP32 * model.hiddenSize();
     }
 
     /** The number of weights in the linear modules of the largest block. */
@@ -119,33 +152,33 @@ record BlockActivations(ModelSpec model, int matmulBytes) {
     }
 
     /** What autograd saves of a core, and the gradients that exist beside it. */
-    private long coreBytesPerToken(Block block) {
+    private long coreBytesPerToken(int layer, Block block) {
         long width = block.output().inFeatures();
         long widenedInput = matmulBytes == FP32 ? 0 : block.inputWidth();
         return switch (block.core()) {
             // the result, its gradient, and the gradients of both inputs before and after they are joined
             case GATED_MLP -> 6 * width * matmulBytes;
-            case ATTENTION -> attentionBytesPerToken(block);
+            case ATTENTION -> attentionBytesPerToken(block, model.attentionOf(layer));
             // the product, its padded copy, the convolution, the result, and their gradients
             case CONVOLUTION -> FP32 * (widenedInput + 9 * width);
             case DELTA_RULE -> FP32 * (widenedInput + deltaRuleElements());
         };
     }
 
-    private long attentionBytesPerToken(Block block) {
-        AttentionSpec attention = model.attention();
+    private long attentionBytesPerToken(Block block, AttentionSpec attention) {
         long queries = attention.queryWidth();
         long normElements = attention.qkNorm() ? queries + attention.kvWidth() : 0;
         // the queries, the result in two layouts, and the gradients of the result, queries, keys and values
-        return FP32 * normElements + matmulBytes * queries * (isGated(block) ? 9 : 7);
+        return FP32 * normElements + matmulBytes * queries * (isGated(block, attention) ? 9 : 7);
     }
 
     /** The keys and values for all query heads, and the masks. Each answer has a copy of a shared prompt's keys. */
-    private long keyBytes(int window, PassShape shape) {
+    private long keyBytes(int layer, PassShape shape) {
+        int window = model.windowOf(layer);
         boolean cuts = window != 0 && shape.length() > window;
         long visibleKeys = cuts ? Math.min(shape.length(), window + window / 4L) : shape.length() / 2;
         long keys = (long) shape.rows() * shape.length() * (cuts ? WINDOW_KEY_COPIES : 1);
-        return matmulBytes * (2 * keys * model.attention().queryWidth() + shape.tokens() * visibleKeys);
+        return matmulBytes * (2 * keys * model.attentionOf(layer).queryWidth() + shape.tokens() * visibleKeys);
     }
 
     private long deltaRuleElements() {

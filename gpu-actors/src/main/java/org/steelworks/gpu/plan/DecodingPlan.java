@@ -1,9 +1,10 @@
 package org.steelworks.gpu.plan;
 
+import java.util.stream.Collectors;
+import java.util.Map;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.stream.IntStream;
-import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.spec.Block;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.LayerType;
@@ -69,10 +70,15 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
      * size for several sequences with this total length.
      */
     public long cacheBytes(long length) {
-        long fullLayers = IntStream.range(0, model.layers())
+        long positionBytes = layersWithState()
                 .filter(layer -> !usesGeneralBlock() || model.layerType(layer) == LayerType.FULL_ATTENTION)
-                .count();
-        return fullLayers * length * keyValueBytes() + snapshotBytes(length);
+                .mapToLong(this::keyValueBytes)
+                .sum();
+        return length * positionBytes + snapshotBytes(length);
+    }
+
+    private IntStream layersWithState() {
+        return IntStream.range(0, model.layers()).filter(layer -> !model.readsKeys(layer));
     }
 
     /** The length of the longest sequence whose cache has at most this size. It is at most {@link #positions}. */
@@ -93,7 +99,7 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
     /** The size of the states of the layers that forget, after a sequence of this length. */
     public long snapshotBytes(long length) {
         return usesGeneralBlock()
-                ? IntStream.range(0, model.layers())
+                ? layersWithState()
                         .mapToLong(layer -> stateBytes(layer, length))
                         .sum()
                 : 0;
@@ -104,7 +110,7 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
         return switch (model.layerType(layer)) {
             case FULL_ATTENTION -> 0;
             // The kept keys are a view that also holds the other keys of the last chunk.
-            case SLIDING_ATTENTION -> Math.min(length, (long) model.windowOf(layer) + prefillChunk()) * keyValueBytes();
+            case SLIDING_ATTENTION -> Math.min(length, (long) model.windowOf(layer) + prefillChunk()) * keyValueBytes(layer);
             case CONV -> tail * model.hiddenSize() * Float.BYTES;
             case LINEAR_ATTENTION -> {
                 BlockSpec.DeltaRule rule = model.blocks().deltaRule();
@@ -119,9 +125,9 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
     }
 
     /** The size of one position's keys and values in one layer. */
-    private long keyValueBytes() {
+    private long keyValueBytes(int layer) {
         boolean narrow = usesKvPool() || (usesGeneralBlock() && device == TrainSpec.Device.CUDA && isMixedPrecision());
-        return 2 * model.attention().kvWidth() * (narrow ? Short.BYTES : Float.BYTES);
+        return 2 * model.attentionOf(layer).kvWidth() * (narrow ? Short.BYTES : Float.BYTES);
     }
 
     /** Returns the extra positions to allocate when the pool grows to {@code needed}, which makes reallocation rare. */
@@ -135,8 +141,11 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
     }
 
     private long maxSparePositions() {
-        long pooledLayers = model.layers() - stackedLayers().count();
-        return MAX_SPARE_BYTES / (Math.max(1, pooledLayers) * keyValueBytes());
+        long positionBytes = layersWithState()
+                .filter(layer -> model.layerType(layer).isAttention())
+                .mapToLong(this::keyValueBytes)
+                .sum();
+        return MAX_SPARE_BYTES / Math.max(keyValueBytes(0), positionBytes);
     }
 
     /** The layers whose states have a fixed size. */
@@ -181,8 +190,10 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
         }
         long largestState =
                 stackedLayers().mapToLong(layer -> stateBytes(layer, 0)).max().orElse(0);
+        Map<LayerType, Long> counts =
+                layersWithState().boxed().collect(Collectors.groupingBy(model::layerType, Collectors.counting()));
         return Math.max(
-                kvCacheBytes / Collections.min(LayerSamples.counts(model).values()),
+                kvCacheBytes / Collections.min(counts.values()),
                 stacksStates() ? 2 * rows * largestState : 0);
     }
 
@@ -194,7 +205,7 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
         long elements = 0;
         for (int layer = 0; layer < model.layers(); layer++) {
             for (Block block : Block.of(model, layer)) {
-                elements += (block.inputs().size() * (model.hiddenSize() + block.inputWidth()))
+                elements += (block.inputs().size() * (model.hiddenSize() + block.inputWidth() - block.carriedWidth()))
                         + block.output().inFeatures()
                         + block.output().outFeatures();
             }
@@ -207,7 +218,7 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
      * head.
      */
     long passBytes(long tokens, long logitRows, int contextLength) {
-        long queryWidth = model.attention().queryWidth();
+        long queryWidth = Math.max(model.attention().queryWidth(), model.attentionOf(LayerType.FULL_ATTENTION).queryWidth());
         long qkvWidth = queryWidth + 2L * model.attention().kvWidth();
         long mlpWidth =
                 (long) model.feedForward().experts() * model.feedForward().innerSize();

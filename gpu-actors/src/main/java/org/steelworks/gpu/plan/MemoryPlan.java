@@ -19,7 +19,7 @@ import org.steelworks.core.spec.TrainSpec;
  * @param receivedGradients the gradients received from other members: roots for the buckets that this worker is primary of, and
  *     reduced gradients for the others. Within a machine this is shared memory, which counts as resident in both
  *     processes but exists once.
- * @param reference the reference model or LoRA's frozen base, or 0 if it is on a device
+ * @param reference the reference model or LoRA's frozen base, without what a GPU holds of it
  * @param teacher the teacher's weights, or 0 if they are on a device
  * @param moments both AdamW moments of the held buckets
  * @param snapshots the bucket copies that let training continue while a checkpoint is written
@@ -112,7 +112,7 @@ public record MemoryPlan(
                 computeBytes,
                 gradients + readByOthers * elementBytes,
                 elements / workers * (workers - 1 + replicas - 1) * elementBytes,
-                isCpu ? shape.referenceBytes(table, train) : 0,
+                isCpu ? shape.referenceBytes(table, train) : PassShape.baseBytesBesideGpu(table, train),
                 isCpu ? DistillPlan.weightBytes(train) : 0,
                 heldElements * FP32 * 2,
                 snapshots(table, train),

@@ -1,5 +1,7 @@
 package org.steelworks.gpu.plan;
 
+import org.steelworks.core.model.VectorKind;
+import org.steelworks.core.model.FlatVector;
 import java.util.List;
 import org.steelworks.core.model.Nf4Layout;
 import org.steelworks.core.model.ParameterTable;
@@ -22,6 +24,19 @@ public record Nf4Plan(ParameterTable table, TrainSpec.Precision precision) {
 
     public long weightBytes() {
         return layouts().stream().mapToLong(Nf4Layout::bytes).sum();
+    }
+
+    /** Whether a GPU leaves a vector in the host's memory. A pass reads few rows of the layers' own embeddings. */
+    public static boolean staysOnHost(FlatVector vector) {
+        return vector.kind() == VectorKind.LOOKUP;
+    }
+
+    /** The part of the weights that is in the memory of this device. The rest is in that of its host. */
+    public long weightBytesOn(TrainSpec.Device device) {
+        return layouts().stream()
+                .filter(layout -> device == TrainSpec.Device.CPU || !staysOnHost(layout.vector()))
+                .mapToLong(Nf4Layout::bytes)
+                .sum();
     }
 
     /**

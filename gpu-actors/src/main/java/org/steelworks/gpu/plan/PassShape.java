@@ -65,12 +65,18 @@ public record PassShape(
                 objective != null);
     }
 
-    /** The bytes of the reference model or LoRA's frozen base, as they are stored. */
+    /** The bytes of the reference model or LoRA's frozen base, as they are stored on the run's device. */
     long referenceBytes(ParameterTable table, TrainSpec train) {
         if (table.spec().hasNf4Base()) {
-            return new Nf4Plan(table.base(), train.precision()).weightBytes();
+            return new Nf4Plan(table.base(), train.precision()).weightBytesOn(train.device());
         }
         return hasReference || table.spec().hasLora() ? computeWeightBytes(table.base(), train.precision()) : 0;
+    }
+
+    /** The bytes of a quantized base that a GPU leaves in the host's memory. */
+    static long baseBytesBesideGpu(ParameterTable table, TrainSpec train) {
+        Nf4Plan base = new Nf4Plan(table.base(), train.precision());
+        return table.spec().hasNf4Base() ? base.weightBytes() - base.weightBytesOn(TrainSpec.Device.CUDA) : 0;
     }
 
     /** The bytes of the layer that a quantized base has expanded, or 0. */

@@ -132,7 +132,7 @@ public record SelfTestCase(
         RopeSpec rope = narrow.maxPositions() < SEQUENCE_LENGTH
                 ? RopeSpec.unscaled(model.rope().theta())
                 : model.rope();
-        return SelfTestSize.withModerateScores(LayerSamples.oneOfEachType(narrow.toBuilder()
+        return SelfTestSize.forRandomWeights(LayerSamples.oneOfEachType(narrow.toBuilder()
                 .window(Math.min(WINDOW, model.attention().window()))
                 .rope(rope)
                 .rmsNormEps(rule == null ? model.rmsNormEps() : DELTA_RULE_EPS)
@@ -209,7 +209,7 @@ public record SelfTestCase(
         return cases;
     }
 
-    /** Two models that together have every core of the general block, each with all passes. They need stock kernels. */
+    /** Models that together have every core of the general block and its carried tensors, each with all passes. */
     public static List<SelfTestCase> ofGeneralBlock(TrainSpec.Precision precision) {
         ModelSpec deltaRule = small(256)
                 .rmsNormEps(DELTA_RULE_EPS)
@@ -236,10 +236,26 @@ public record SelfTestCase(
                         .paddingRow(0)
                         .build())
                 .build();
+        ModelSpec carried = small(256)
+                .layers(4)
+                .attentionBias(AttentionSpec.Bias.NONE)
+                .qkNorm(true)
+                .window(WINDOW)
+                .blocks(BlockSpec.builder()
+                        .layerTypes(List.of(LayerType.SLIDING_ATTENTION, LayerType.FULL_ATTENTION))
+                        .fullHeadSize(512)
+                        .sharedKeys(new BlockSpec.SharedKeys(2, true))
+                        .layerInputs(new BlockSpec.LayerInputs(16, 0))
+                        .name(ModuleRole.LAYER_SCALAR, "layer_scalar")
+                        .with(BlockSpec.Option.VALUE_NORM)
+                        .logitCap(SelfTestSize.LOGIT_CAP)
+                        .build())
+                .build();
         Set<Pass> passes = EnumSet.allOf(Pass.class);
         return List.of(
                 new SelfTestCase("delta rule, gated attention", ParameterTable.of(deltaRule), precision, passes),
-                new SelfTestCase("convolution, window", ParameterTable.of(window), precision, passes));
+                new SelfTestCase("convolution, window", ParameterTable.of(window), precision, passes),
+                new SelfTestCase("shared keys, layer inputs, cap", ParameterTable.of(carried), precision, passes));
     }
 
     /** What fine-tuning adds to a model: the smallest rank, a 4-bit base, and for the stock kernels a teacher. */

@@ -36,10 +36,13 @@ final class SelfTestSize {
      */
     private static final double DELTA_RULE_EPS = 0.1;
 
+    /** Random logits have a deviation of about 1. A cap of 30 would leave them as they are, and hide its own faults. */
+    static final double LOGIT_CAP = 2;
+
     private SelfTestSize() {}
 
     static ModelSpec oneOfEachType(ModelSpec model) {
-        ModelSpec sample = withModerateScores(LayerSamples.oneOfEachType(model));
+        ModelSpec sample = forRandomWeights(LayerSamples.oneOfEachType(model));
         return model.blocks().deltaRule() == null
                 ? sample
                 : sample.toBuilder()
@@ -47,11 +50,21 @@ final class SelfTestSize {
                         .build();
     }
 
+    /** Replaces the factors that suit only trained weights. */
+    static ModelSpec forRandomWeights(ModelSpec model) {
+        ModelSpec moderate = withModerateScores(model);
+        return model.blocks().logitCap() <= LOGIT_CAP
+                ? moderate
+                : moderate.toBuilder()
+                        .blocks(moderate.blocks().toBuilder().logitCap(LOGIT_CAP).build())
+                        .build();
+    }
+
     /**
      * Gemma 4 does not scale its attention scores, and has learned small gains for its keys instead. With gains near 1,
      * each query would see one key, and rounding would decide which.
      */
-    static ModelSpec withModerateScores(ModelSpec model) {
+    private static ModelSpec withModerateScores(ModelSpec model) {
         double usual = 1 / StrictMath.sqrt(model.attentionOf(LayerType.FULL_ATTENTION).headSize());
         BlockSpec.Multipliers given = model.blocks().multipliers();
         if (model.blocks().fullHeadSize() == 0 || given.attention() <= usual) {

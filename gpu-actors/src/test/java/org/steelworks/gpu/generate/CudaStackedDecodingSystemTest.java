@@ -1,5 +1,6 @@
 package org.steelworks.gpu.generate;
 
+import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -52,6 +53,10 @@ import org.steelworks.gpu.tensor.Placement;
 class CudaStackedDecodingSystemTest {
     /** Its window has 24 positions. */
     private static final ModelSpec TINY = TinyModels.withAllCores();
+
+    /** Its last four layers read earlier keys, and its two types of attention have different heads. */
+    private static final ModelSpec SHARING =
+            BlockModels.CARRIED.spec().toBuilder().vocabSize(TINY.vocabSize()).build();
 
     /** One layer of each type, with the widths of a model of one billion parameters. */
     private static final ModelSpec WIDE = ModelSpec.builder()
@@ -140,14 +145,16 @@ class CudaStackedDecodingSystemTest {
      * Rows join, wait, change places and leave, as in a server. Some get further prompts, as in an episode, and some
      * start as copies. The logits are of order 1, and only the order of fp32 sums differs from the CPU's whole pass.
      */
-    @Test
-    void shouldMatchAWholePassOfTheCpuUnderAnySchedule() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldMatchAWholePassOfTheCpuUnderAnySchedule(boolean sharesKeys) {
+        FlatVectors weights = BlockModels.weights(ParameterTable.of(sharesKeys ? SHARING : TINY));
         List<int[]> texts =
                 IntStream.range(0, 3).mapToObj(seed -> tokens(seed, LENGTH)).toList();
         List<List<float[]>> expected = new ArrayList<>();
-        withTiny(Placement.HOST, FP32, model -> texts.forEach(text -> expected.add(model.withoutCache(text))));
+        withModel(Placement.HOST, FP32, Arithmetic.NEWEST, weights, model -> texts.forEach(text -> expected.add(model.withoutCache(text))));
 
-        withTiny(Placement.CUDA, FP32, model -> {
+        withModel(Placement.CUDA, FP32, Arithmetic.NEWEST, weights, model -> {
             Random random = new Random(1);
             List<Sequence> open = new ArrayList<>();
             for (int round = 0; round < 150; round++) {
@@ -395,6 +402,32 @@ class CudaStackedDecodingSystemTest {
                             .hasSameSizeAs(caches);
                     caches.stream().skip(1).forEach(KvCache::close);
                 }
+            }
+        });
+    }
+
+    /** Only the first two layers have a cache: 32 MiB for full attention, and 8 MiB for the window. */
+    @Test
+    @ExtendWith(StandIn.OnlyCounting.class)
+    void layersThatShareKeysTakeNoMemory() {
+        int positions = 8192;
+        ModelSpec sharing = WIDE.toBuilder()
+                .layers(12)
+                .window(4096)
+                .blocks(BlockSpec.builder()
+                        .layerTypes(List.of(LayerType.SLIDING_ATTENTION, LayerType.FULL_ATTENTION))
+                        .fullHeadSize(512)
+                        .sharedKeys(new BlockSpec.SharedKeys(10, false))
+                        .build())
+                .build();
+        withModel(Placement.CUDA, BF16_MIXED, Arithmetic.NEWEST, zeros(sharing, BF16_MIXED), model -> {
+            double before = model.usedBytes();
+            model.decoder.reserveCaches(1, positions);
+            try (KvCache cache = model.decoder.cache(positions)) {
+                // libtorch's allocator takes 20 MiB for a tensor below 10 MiB.
+                assertThat(model.usedBytes() - before).isBetween(40.0 * (1 << 20), 52.0 * (1 << 20));
+                // The plan allows a window one more chunk of a prompt.
+                assertThat(model.decoder.decoding().cacheBytes(cache.capacity())).isEqualTo(42 << 20);
             }
         });
     }

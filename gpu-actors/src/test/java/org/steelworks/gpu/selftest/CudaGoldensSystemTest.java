@@ -40,7 +40,7 @@ class CudaGoldensSystemTest {
     @CsvSource({"FUSED, FP32", "FUSED, BF16_MIXED", "STOCK, FP32", "STOCK, BF16_MIXED"})
     void everyFamilyOfTransformersAndAnAdapterOfPeft(TrainSpec.Kernels set, TrainSpec.Precision precision) {
         assertThat(ModelFamiliesGoldenTest.check(OnDevice.gpu(set), precision))
-                .contains("llama", "mistral", "qwen2", "qwen3", "qwen3_5_text", "gemma3_text", "lfm3");
+                .contains("llama", "mistral", "qwen2", "qwen3", "qwen3_5_text", "gemma3_text", "gemma4_text", "lfm3");
         // The other cases of peft have head sizes that a GPU's attention does not support.
         LoraGoldenTest.check(OnDevice.gpu(set), "mistral", precision);
         LoraGoldenTest.check(OnDevice.gpu(set), "mistral_nf4", precision);

@@ -63,7 +63,7 @@ class SelfTestSizeTest {
     void shouldKeepReadersAndLayerInputsButNotTheirRowsOnACpu() {
         ModelSpec model = ModelConfigReader.read(
                 """
-                {"model_type": "gemma4_text", "vocab_size": 256000, "num_hidden_layers": 35,
+                {"model_type": "gemma4_text", "vocab_size": 256000, "hidden_size": 1536, "num_hidden_layers": 35,
                  "num_kv_shared_layers": 20, "use_double_wide_mlp": true}""",
                 "config.json");
         ParameterTable table = SelfTestSize.compared(batch(model, 1, 2048), TrainSpec.Device.CPU)

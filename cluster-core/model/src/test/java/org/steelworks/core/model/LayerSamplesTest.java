@@ -73,8 +73,8 @@ class LayerSamplesTest {
     }
 
     /**
-     * Full attention has twice the weights and products of the small heads. A reader lacks a third of those weights, and has twice
-     * the MLP. Each layer has 32 weights for its own input, and 16 in the projection of the context.
+     * Full attention has twice the weights and products of the small heads. A reader lacks a third of those weights,
+     * and has twice the MLP. Each layer has 32 weights for its own input, and 16 in the projection of the context.
      */
     @Test
     void theFlopsFollowEachLayersHeadsWidthAndKeys() {

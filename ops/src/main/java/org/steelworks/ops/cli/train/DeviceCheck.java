@@ -22,7 +22,7 @@ final class DeviceCheck {
     static GpuBudget requireGpu(RunSpec.Training run, int workers) {
         GpuBudget gpu = LocalDevices.firstGpu();
         Function<ModelSpec, Optional<String>> refusal = model -> CudaSupportRule.unsupportedReason(
-                model.attention().headSize(), run.train().precision(), gpu.capability());
+                CudaSupportRule.leastAlignedHeadSize(model), run.train().precision(), gpu.capability());
         refusal.apply(run.model().spec())
                 .or(() -> run.train()
                         .distill()

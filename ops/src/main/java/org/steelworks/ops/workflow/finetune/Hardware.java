@@ -93,6 +93,6 @@ record Hardware(
 
     Optional<String> gpuRefusal(ModelSpec model, TrainSpec.Precision precision) {
         return CudaSupportRule.unsupportedReason(
-                model.attention().headSize(), precision, gpus.get(0).capability());
+                CudaSupportRule.leastAlignedHeadSize(model), precision, gpus.get(0).capability());
     }
 }

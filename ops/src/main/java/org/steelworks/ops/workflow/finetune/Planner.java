@@ -1,5 +1,6 @@
 package org.steelworks.ops.workflow.finetune;
 
+import org.steelworks.gpu.model.CudaSupportRule;
 import static org.steelworks.core.json.Mappers.JSON;
 
 import java.io.BufferedReader;
@@ -622,7 +623,7 @@ final class Planner {
         if (unsupported.isPresent()) {
             log.accept("Device: the CPU, because attention on a GPU does not support "
                     + (unsupported.get().equals(model) ? "this model" : "the teacher") + "'s head size of "
-                    + unsupported.get().attention().headSize());
+                    + CudaSupportRule.leastAlignedHeadSize(unsupported.get()));
             hardware = hardware.withoutGpus();
         }
     }

@@ -246,7 +246,7 @@ class CudaCommandsSystemTest {
 
         assertThat(output).contains("Stand-in, 80", "the driver locks memory", "tokens/s", "bf16-mixed, qwen3: ");
         JsonNode report = JSON.readTree(file.toFile());
-        assertThat(report.path("self_test")).hasSize(30).allSatisfy(test -> {
+        assertThat(report.path("self_test")).hasSize(32).allSatisfy(test -> {
             assertThat(test.path("repeatable").asBoolean()).as("%s", test).isTrue();
             assertThat(test.path("difference").asDouble())
                     .as("relative error of an all-zero result")
