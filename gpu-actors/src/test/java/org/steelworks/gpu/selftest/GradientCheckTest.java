@@ -1,5 +1,7 @@
 package org.steelworks.gpu.selftest;
 
+import org.steelworks.core.spec.FeedForwardSpec;
+import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.steelworks.core.spec.TrainSpec.Precision.BF16_MIXED;
 
@@ -41,13 +43,41 @@ class GradientCheckTest {
         IntStream.range(1, 5).forEach(shift -> assertSound(families(), shift));
     }
 
-    static Map<String, ModelSpec> families() {
+    /** These samples have twelve blocks of width 24, which amplify rounding errors to about the tolerance. */
+    @ParameterizedTest
+    @ValueSource(strings = {"gemma4_tied", "gemma4_bias"})
+    void shouldNotBlameACpuForANarrowModelWithReaders(String name) {
+        RealMicroBatch batch = ofKind(goldenModels().get(name), 3);
+        OnDevice.run(cpu -> assertThat(SelfTest.reasonToUpcast(cpu.with(Bfloat16Matmuls.NATIVE), batch))
+                .isEmpty());
+    }
+
+    private static Map<String, ModelSpec> goldenModels() {
         Map<String, ModelSpec> models = new LinkedHashMap<>();
         GoldenFiles.json("families/cases.json")
                 .properties()
                 .forEach(entry -> models.put(
                         entry.getKey(),
                         ModelConfigReader.read(entry.getValue().get("config").toString(), entry.getKey())));
+        return models;
+    }
+
+    /** A sample with readers has twice the layers, and needs this width for the margin. E2B's errors are below 3 %. */
+    private static ModelSpec widened(ModelSpec model) {
+        return model.toBuilder()
+                .hiddenSize(96)
+                .headSize(32)
+                .feedForward(FeedForwardSpec.swiGlu(96))
+                .blocks(model.blocks().toBuilder()
+                        .fullHeadSize(64)
+                        .layerInputs(new BlockSpec.LayerInputs(64, 0))
+                        .build())
+                .build();
+    }
+
+    static Map<String, ModelSpec> families() {
+        Map<String, ModelSpec> models = goldenModels();
+        models.replaceAll((name, model) -> model.blocks().sharedKeys() == null ? model : widened(model));
         SelfTestCase.all(BF16_MIXED)
                 .forEach(test -> models.put(test.name(), test.table().spec().base()));
         // The keys' biases have no gradient without RoPE, and queries and keys have none in a window of one token.
