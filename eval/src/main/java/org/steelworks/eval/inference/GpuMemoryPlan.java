@@ -48,7 +48,9 @@ public final class GpuMemoryPlan {
     public static Optional<String> rejectionReason(
             String name, ModelSize size, GpuBudget gpu, int batchSize, int positions) {
         return CudaSupportRule.unsupportedReason(
-                        CudaSupportRule.leastAlignedHeadSize(size.spec()), size.device().precision(), gpu.capability())
+                        CudaSupportRule.leastAlignedHeadSize(size.spec()),
+                        size.device().precision(),
+                        gpu.capability())
                 .or(() -> size.onGpu(batchSize)
                         .rejectionReason(gpu, positions)
                         .map(requirement -> "the model " + name + " " + requirement));

@@ -42,7 +42,8 @@ public record ModelSize(
                         || base.weightBytes <= Runtime.getRuntime().maxMemory() / 3 * 2);
         if (quantized && !expands) {
             Nf4Plan plan = new Nf4Plan(ParameterTable.of(base.spec), modelDevice.precision());
-            long bytes = plan.weightBytesOn(modelDevice.kind()) + plan.expansionBytes(modelDevice.kind()) + adapterBytes;
+            long bytes =
+                    plan.weightBytesOn(modelDevice.kind()) + plan.expansionBytes(modelDevice.kind()) + adapterBytes;
             if (source instanceof AdaptedModel adapted) {
                 ModelSpec withAdapter = base.spec.withLora(adapted.adapter().spec());
                 bytes +=

@@ -43,8 +43,9 @@ public final class StateCaches extends BlockStore {
         List<DeviceTensor> forgetting = snapshot.orElse(current);
         replace(
                 statesOf(to),
-                collect(layer ->
-                        forgets(layer) ? share(ofLayer(forgetting, layer), 0) : share(ofLayer(current, layer), spec.readsKeys(layer) ? 0 : end)));
+                collect(layer -> forgets(layer)
+                        ? share(ofLayer(forgetting, layer), 0)
+                        : share(ofLayer(current, layer), spec.readsKeys(layer) ? 0 : end)));
     }
 
     @Override

@@ -1,7 +1,6 @@
 package org.steelworks.gpu.cache;
 
 import java.nio.ByteBuffer;
-import org.steelworks.core.spec.LayerType;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -10,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -61,8 +61,9 @@ public final class StatePool extends BlockStore {
         super(library, plan.model(), spans);
         Map<Home, Integer> counts = new EnumMap<>(Home.class);
         for (int layer = 0; layer < spec.layers(); layer++) {
-            Home home = spec.readsKeys(layer) ? Home.NONE :
-                    switch (spec.layerType(layer)) {
+            Home home = spec.readsKeys(layer)
+                    ? Home.NONE
+                    : switch (spec.layerType(layer)) {
                         case FULL_ATTENTION -> Home.FULL;
                         case SLIDING_ATTENTION -> Home.RING;
                         case CONV, LINEAR_ATTENTION -> Home.STACK;
@@ -71,8 +72,14 @@ public final class StatePool extends BlockStore {
             indices.add(counts.merge(home, 1, Integer::sum) - 1);
         }
         this.window = counts.containsKey(Home.RING) ? spec.attention().window() : 1;
-        this.full = new KvPool(library, plan, spec.attentionOf(LayerType.FULL_ATTENTION), counts.getOrDefault(Home.FULL, 0), onEmpty);
-        this.rings = new KvPool(library, plan, spec.attentionOf(LayerType.SLIDING_ATTENTION), counts.getOrDefault(Home.RING, 0), () -> {});
+        this.full = new KvPool(
+                library, plan, spec.attentionOf(LayerType.FULL_ATTENTION), counts.getOrDefault(Home.FULL, 0), onEmpty);
+        this.rings = new KvPool(
+                library,
+                plan,
+                spec.attentionOf(LayerType.SLIDING_ATTENTION),
+                counts.getOrDefault(Home.RING, 0),
+                () -> {});
         this.stack = new StateStack(library, TENSORS_PER_LAYER * counts.getOrDefault(Home.STACK, 0), this::interrupt);
     }
 

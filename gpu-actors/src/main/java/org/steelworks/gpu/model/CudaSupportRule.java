@@ -1,8 +1,8 @@
 package org.steelworks.gpu.model;
 
+import java.util.Optional;
 import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
-import java.util.Optional;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.plan.GpuBudget;
 

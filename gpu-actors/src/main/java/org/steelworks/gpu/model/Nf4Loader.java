@@ -1,6 +1,5 @@
 package org.steelworks.gpu.model;
 
-import org.steelworks.gpu.plan.Nf4Plan;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -19,6 +18,7 @@ import org.steelworks.core.tensor.SharedReadOnlyBuffer;
 import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.kernel.Nf4Levels;
+import org.steelworks.gpu.plan.Nf4Plan;
 import org.steelworks.gpu.tensor.DeviceTensor;
 
 /**

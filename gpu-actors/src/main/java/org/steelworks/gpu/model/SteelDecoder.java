@@ -80,7 +80,8 @@ public final class SteelDecoder implements AutoCloseable {
             Arithmetic arithmetic,
             int cachedPositions) {
         if (library.memory().placement() == Placement.CUDA) {
-            CudaSupportRule.unsupportedReason(CudaSupportRule.leastAlignedHeadSize(table.spec()), precision, CudaDriver.capability())
+            CudaSupportRule.unsupportedReason(
+                            CudaSupportRule.leastAlignedHeadSize(table.spec()), precision, CudaDriver.capability())
                     .ifPresent(reason -> {
                         throw new DeviceMissingException(reason);
                     });
@@ -94,7 +95,8 @@ public final class SteelDecoder implements AutoCloseable {
         } else if (decoding.usesGeneralBlock()) {
             this.kvStore = new StateCaches(library, table.spec(), Spans::ofCached);
         } else if (decoding.usesKvPool()) {
-            this.kvStore = new KvPool(library, decoding, table.spec().attention(), table.spec().layers(), network::dropCachedWeights);
+            this.kvStore = new KvPool(
+                    library, decoding, table.spec().attention(), table.spec().layers(), network::dropCachedWeights);
         } else {
             this.kvStore = new SeparateCaches(library, table.spec());
         }

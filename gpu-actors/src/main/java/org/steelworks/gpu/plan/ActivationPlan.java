@@ -74,9 +74,11 @@ final class ActivationPlan {
                 ? blocks.backwardBytes(shape, !onCpu()) + fp32CopyBytes(blocks.maxBlockWeights())
                 : layerBackwardBytes();
         long carriedBytes = tokens * blocks.carriedBytesPerToken();
-        long lastLayerPeakBytes = carriedBytes + tokens * blocks.carriedGradientBytesPerToken() + Math.max(
-                checkpointedInputBytes + (savedBytes > 0 ? savedBytes : recomputedLayerBytes) + backwardBytes,
-                tokens * blocks.contextTemporaryBytesPerToken());
+        long lastLayerPeakBytes = carriedBytes
+                + tokens * blocks.carriedGradientBytesPerToken()
+                + Math.max(
+                        checkpointedInputBytes + (savedBytes > 0 ? savedBytes : recomputedLayerBytes) + backwardBytes,
+                        tokens * blocks.contextTemporaryBytesPerToken());
         long headPeakBytes = carriedBytes + checkpointedInputBytes + savedBytes + lmHeadBytes();
         return DistillPlan.of(spec, train)
                 .map(distill -> distill.peakBytes(shape, chunkRows, upcastsMatmuls, headPeakBytes, lastLayerPeakBytes))
@@ -184,9 +186,7 @@ final class ActivationPlan {
         long logits = (long) chunkRows * spec.vocabSize();
         // A cap keeps its tanh for the backward pass.
         int copies = 1 + (shape.usesEntropy() ? 1 : 0) + (spec.blocks().logitCap() != 0 ? 1 : 0);
-        return logits * FP32 * copies
-                + (matmulBytes == BF16 ? logits * BF16 : 0)
-                + fp32CopyBytes(d * spec.vocabSize());
+        return logits * FP32 * copies + (matmulBytes == BF16 ? logits * BF16 : 0) + fp32CopyBytes(d * spec.vocabSize());
     }
 
     private long fp32CopyBytes(long elements) {

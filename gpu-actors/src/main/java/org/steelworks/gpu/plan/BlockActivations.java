@@ -107,7 +107,9 @@ record BlockActivations(ModelSpec model, int matmulBytes) {
                 long keys = block.core() == Block.Core.ATTENTION ? keyBytes(layer, shape) : 0;
                 coreBytes = Math.max(
                         coreBytes,
-                        shape.tokens() * coreBytesPerToken(layer, block) + keys + paddingBytes(layer, block, shape, onGpu));
+                        shape.tokens() * coreBytesPerToken(layer, block)
+                                + keys
+                                + paddingBytes(layer, block, shape, onGpu));
             }
         }
         return frameBytes + coreBytes;
@@ -119,7 +121,8 @@ record BlockActivations(ModelSpec model, int matmulBytes) {
             return 0;
         }
         long padding = Math.min(shape.tokens(), shape.tokens() / 8 + (onGpu ? GPU_PADDING : 0));
-        return padding * coreBytesPerToken(layer, block) + (shape.tokens() + padding) * matmulBytes * block.inputWidth();
+        return padding * coreBytesPerToken(layer, block)
+                + (shape.tokens() + padding) * matmulBytes * block.inputWidth();
     }
 
     /** The largest temporaries of any block's forward pass for each token, without the keys that attention reads. */

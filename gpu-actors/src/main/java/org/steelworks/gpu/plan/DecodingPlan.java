@@ -1,9 +1,9 @@
 package org.steelworks.gpu.plan;
 
-import java.util.stream.Collectors;
-import java.util.Map;
 import java.util.Collections;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.steelworks.core.spec.Block;
 import org.steelworks.core.spec.BlockSpec;
@@ -110,7 +110,8 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
         return switch (model.layerType(layer)) {
             case FULL_ATTENTION -> 0;
             // The kept keys are a view that also holds the other keys of the last chunk.
-            case SLIDING_ATTENTION -> Math.min(length, (long) model.windowOf(layer) + prefillChunk()) * keyValueBytes(layer);
+            case SLIDING_ATTENTION ->
+                Math.min(length, (long) model.windowOf(layer) + prefillChunk()) * keyValueBytes(layer);
             case CONV -> tail * model.hiddenSize() * Float.BYTES;
             case LINEAR_ATTENTION -> {
                 BlockSpec.DeltaRule rule = model.blocks().deltaRule();
@@ -192,9 +193,7 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
                 stackedLayers().mapToLong(layer -> stateBytes(layer, 0)).max().orElse(0);
         Map<LayerType, Long> counts =
                 layersWithState().boxed().collect(Collectors.groupingBy(model::layerType, Collectors.counting()));
-        return Math.max(
-                kvCacheBytes / Collections.min(counts.values()),
-                stacksStates() ? 2 * rows * largestState : 0);
+        return Math.max(kvCacheBytes / Collections.min(counts.values()), stacksStates() ? 2 * rows * largestState : 0);
     }
 
     /** The size of the copy of an adapter with which stacked rows are decoded. It has one B for all input modules. */
@@ -218,7 +217,9 @@ public record DecodingPlan(ModelSpec model, TrainSpec.Device device, TrainSpec.P
      * head.
      */
     long passBytes(long tokens, long logitRows, int contextLength) {
-        long queryWidth = Math.max(model.attention().queryWidth(), model.attentionOf(LayerType.FULL_ATTENTION).queryWidth());
+        long queryWidth = Math.max(
+                model.attention().queryWidth(),
+                model.attentionOf(LayerType.FULL_ATTENTION).queryWidth());
         long qkvWidth = queryWidth + 2L * model.attention().kvWidth();
         long mlpWidth =
                 (long) model.feedForward().experts() * model.feedForward().innerSize();

@@ -1,10 +1,10 @@
 package org.steelworks.gpu.plan;
 
-import org.steelworks.core.model.VectorKind;
-import org.steelworks.core.model.FlatVector;
 import java.util.List;
+import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.Nf4Layout;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.model.VectorKind;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
 

@@ -1,12 +1,12 @@
 package org.steelworks.gpu.selftest;
 
-import org.steelworks.core.spec.BlockSpec;
-import org.steelworks.core.spec.LayerType;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.BlockSpec;
+import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
@@ -56,7 +56,9 @@ final class SelfTestSize {
         return model.blocks().logitCap() <= LOGIT_CAP
                 ? moderate
                 : moderate.toBuilder()
-                        .blocks(moderate.blocks().toBuilder().logitCap(LOGIT_CAP).build())
+                        .blocks(moderate.blocks().toBuilder()
+                                .logitCap(LOGIT_CAP)
+                                .build())
                         .build();
     }
 
@@ -65,7 +67,8 @@ final class SelfTestSize {
      * each query would see one key, and rounding would decide which.
      */
     private static ModelSpec withModerateScores(ModelSpec model) {
-        double usual = 1 / StrictMath.sqrt(model.attentionOf(LayerType.FULL_ATTENTION).headSize());
+        double usual =
+                1 / StrictMath.sqrt(model.attentionOf(LayerType.FULL_ATTENTION).headSize());
         BlockSpec.Multipliers given = model.blocks().multipliers();
         if (model.blocks().fullHeadSize() == 0 || given.attention() <= usual) {
             return model;

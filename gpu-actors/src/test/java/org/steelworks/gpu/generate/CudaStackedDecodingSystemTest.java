@@ -1,6 +1,5 @@
 package org.steelworks.gpu.generate;
 
-import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -23,6 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.AttentionSpec;
@@ -152,7 +152,12 @@ class CudaStackedDecodingSystemTest {
         List<int[]> texts =
                 IntStream.range(0, 3).mapToObj(seed -> tokens(seed, LENGTH)).toList();
         List<List<float[]>> expected = new ArrayList<>();
-        withModel(Placement.HOST, FP32, Arithmetic.NEWEST, weights, model -> texts.forEach(text -> expected.add(model.withoutCache(text))));
+        withModel(
+                Placement.HOST,
+                FP32,
+                Arithmetic.NEWEST,
+                weights,
+                model -> texts.forEach(text -> expected.add(model.withoutCache(text))));
 
         withModel(Placement.CUDA, FP32, Arithmetic.NEWEST, weights, model -> {
             Random random = new Random(1);
@@ -427,7 +432,8 @@ class CudaStackedDecodingSystemTest {
                 // libtorch's allocator takes 20 MiB for a tensor below 10 MiB.
                 assertThat(model.usedBytes() - before).isBetween(40.0 * (1 << 20), 52.0 * (1 << 20));
                 // The plan allows a window one more chunk of a prompt.
-                assertThat(model.decoder.decoding().cacheBytes(cache.capacity())).isEqualTo(42 << 20);
+                assertThat(model.decoder.decoding().cacheBytes(cache.capacity()))
+                        .isEqualTo(42 << 20);
             }
         });
     }

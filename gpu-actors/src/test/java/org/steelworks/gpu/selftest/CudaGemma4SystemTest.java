@@ -94,8 +94,8 @@ class CudaGemma4SystemTest {
         double[] losses = new double[STEPS];
         OnDevice.run(cpu -> {
             try (RunDevice device = RunDevice.open(cpu, setup, InMemoryWeights.of(setup), BufferSource.PRIVATE, null)) {
-                TrainStep step =
-                        new TrainStep(device, StepSpecs.of(setup, device.memory().buckets()));
+                TrainStep step = new TrainStep(
+                        device, StepSpecs.of(setup, device.memory().buckets()));
                 step.load(Base.initial());
                 for (int i = 0; i < STEPS; i++) {
                     losses[i] = step.run(i + 1L, i, leaf -> rows).loss();
@@ -116,12 +116,14 @@ class CudaGemma4SystemTest {
             rows_from_host | torch.stack(rows, dim=2) | torch.stack(rows, dim=2).flip([2])
             """)
     void theSelfTestNoticesAFaultInWhatGemma4Adds(String kernel, String right, String wrong) {
-        ModelSpec model =
-                TINY.toBuilder().blocks(TINY.blocks().toBuilder().logitCap(30).build()).build();
-        RealMicroBatch batch = RealMicroBatch.of(
-                run(adapted(model, LoraSpec.BaseFormat.NF4), BF16_MIXED, TrainSpec.Device.CUDA, TrainSpec.Kernels.AUTO));
+        ModelSpec model = TINY.toBuilder()
+                .blocks(TINY.blocks().toBuilder().logitCap(30).build())
+                .build();
+        RealMicroBatch batch = RealMicroBatch.of(run(
+                adapted(model, LoraSpec.BaseFormat.NF4), BF16_MIXED, TrainSpec.Device.CUDA, TrainSpec.Kernels.AUTO));
         OnDevice.run(cpu -> {
-            try (KernelLibrary gpu = new EditedKernels().replace(kernel, right, wrong).open(Placement.CUDA)) {
+            try (KernelLibrary gpu =
+                    new EditedKernels().replace(kernel, right, wrong).open(Placement.CUDA)) {
                 assertThatThrownBy(() -> SelfTest.requireMatch(cpu, gpu, batch))
                         .hasMessageContaining("differs from the CPU's");
             }
@@ -148,7 +150,8 @@ class CudaGemma4SystemTest {
                 .withBatch(rows, rows)
                 .withMicroBatching(precision, rows, wide.layers() - 1);
         int chunkRows = SteelDecoder.headChunkRows(vocabulary, TrainSpec.Device.CUDA, Arithmetic.NEWEST);
-        long planned = DevicePlan.of(table, train, 1, length, null, chunkRows, 0).total();
+        long planned =
+                DevicePlan.of(table, train, 1, length, null, chunkRows, 0).total();
         RealMicroBatch batch = new RealMicroBatch(
                 table, precision, Arithmetic.NEWEST, rows, length, SelfTestRows.TEXT, Optional.empty(), 0);
 
@@ -158,7 +161,9 @@ class CudaGemma4SystemTest {
             double before = StandIn.stats().get("device bytes");
             batch.compute(gpu, 0);
             double peak = StandIn.stats().get("peak device bytes") - before;
-            System.out.printf("%d, %s, %s: planned %d MiB, peak %.0f MiB%n", vocabulary, base, precision, planned >> 20, peak / (1 << 20));
+            System.out.printf(
+                    "%d, %s, %s: planned %d MiB, peak %.0f MiB%n",
+                    vocabulary, base, precision, planned >> 20, peak / (1 << 20));
 
             assertThat(planned / peak).isBetween(0.8, 1.25);
         });
@@ -168,12 +173,14 @@ class CudaGemma4SystemTest {
     @Test
     @ExtendWith(StandIn.OnlyCounting.class)
     void aQuantizedBaseLeavesTheEmbeddingsOfItsLayersOnTheHost() {
-        ParameterTable table = ParameterTable.of(adapted(
-                gemma4("\"hidden_size\": 64, \"intermediate_size\": 64"), LoraSpec.BaseFormat.NF4));
-        TrainSpec train = PlantedFaults.sft(TINY, null, BF16_MIXED, TrainSpec.Device.CUDA).train();
+        ParameterTable table = ParameterTable.of(
+                adapted(gemma4("\"hidden_size\": 64, \"intermediate_size\": 64"), LoraSpec.BaseFormat.NF4));
+        TrainSpec train =
+                PlantedFaults.sft(TINY, null, BF16_MIXED, TrainSpec.Device.CUDA).train();
 
         assertThat(DevicePlan.of(table, train, 1, 8, null, 8, 0).weights()).isLessThan(100 << 20);
-        assertThat(MemoryPlan.of(table, train, 1, 1, 8, null, 8, false).shared()).isEqualTo(640 << 20);
+        assertThat(MemoryPlan.of(table, train, 1, 1, 8, null, 8, false).shared())
+                .isEqualTo(640 << 20);
         OnDevice.run(Placement.CUDA, gpu -> {
             try (SteelDecoder decoder = new SteelDecoder(gpu, table, BF16_MIXED);
                     SeededWeights weights = new SeededWeights(gpu, decoder, 0, 8)) {

@@ -1,7 +1,5 @@
 package org.steelworks.gpu.selftest;
 
-import org.steelworks.core.spec.FeedForwardSpec;
-import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.steelworks.core.spec.TrainSpec.Precision.BF16_MIXED;
 
@@ -15,10 +13,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.DistillSpec;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.gpu.fixture.BlockModels;
@@ -62,22 +63,25 @@ class GradientCheckTest {
         return models;
     }
 
-    /** A sample with readers has twice the layers, and needs this width for the margin. E2B's errors are below 3 %. */
+    /** A sample of more than two layers needs this width for the margin. Real widths have errors below 3 %. */
     private static ModelSpec widened(ModelSpec model) {
+        BlockSpec blocks = model.blocks().sharedKeys() == null
+                ? model.blocks()
+                : model.blocks().toBuilder()
+                        .fullHeadSize(64)
+                        .layerInputs(new BlockSpec.LayerInputs(64, 0))
+                        .build();
         return model.toBuilder()
                 .hiddenSize(96)
                 .headSize(32)
                 .feedForward(FeedForwardSpec.swiGlu(96))
-                .blocks(model.blocks().toBuilder()
-                        .fullHeadSize(64)
-                        .layerInputs(new BlockSpec.LayerInputs(64, 0))
-                        .build())
+                .blocks(blocks)
                 .build();
     }
 
     static Map<String, ModelSpec> families() {
         Map<String, ModelSpec> models = goldenModels();
-        models.replaceAll((name, model) -> model.blocks().sharedKeys() == null ? model : widened(model));
+        models.replaceAll((name, model) -> LayerSamples.oneOfEachType(model).layers() > 2 ? widened(model) : model);
         SelfTestCase.all(BF16_MIXED)
                 .forEach(test -> models.put(test.name(), test.table().spec().base()));
         // The keys' biases have no gradient without RoPE, and queries and keys have none in a window of one token.

@@ -1,15 +1,15 @@
 package org.steelworks.core.model;
 
-import org.steelworks.core.spec.FeedForwardSpec;
-import java.util.stream.IntStream;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 import org.steelworks.core.spec.Block;
 import org.steelworks.core.spec.BlockSpec;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
@@ -92,7 +92,10 @@ public final class LayerSamples {
                 .blocks(model.blocks().toBuilder()
                         .layerTypes(types)
                         .layersWithoutRope(List.of())
-                        .sharedKeys(shared == null || readers == 0 ? null : new BlockSpec.SharedKeys(readers, shared.widensMlp()))
+                        .sharedKeys(
+                                shared == null || readers == 0
+                                        ? null
+                                        : new BlockSpec.SharedKeys(readers, shared.widensMlp()))
                         // No token reads the spare rows, which may be far more than a cut vocabulary.
                         .layerInputs(inputs == null ? null : new BlockSpec.LayerInputs(inputs.size(), 0))
                         .paddingRow(Math.min(model.blocks().paddingRow(), model.vocabSize() - 1))

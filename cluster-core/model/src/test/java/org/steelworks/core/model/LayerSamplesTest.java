@@ -6,9 +6,9 @@ import static org.steelworks.core.spec.LayerType.FULL_ATTENTION;
 import static org.steelworks.core.spec.LayerType.LINEAR_ATTENTION;
 import static org.steelworks.core.spec.LayerType.SLIDING_ATTENTION;
 
-import java.util.stream.IntStream;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

@@ -93,6 +93,8 @@ record Hardware(
 
     Optional<String> gpuRefusal(ModelSpec model, TrainSpec.Precision precision) {
         return CudaSupportRule.unsupportedReason(
-                CudaSupportRule.leastAlignedHeadSize(model), precision, gpus.get(0).capability());
+                CudaSupportRule.leastAlignedHeadSize(model),
+                precision,
+                gpus.get(0).capability());
     }
 }

@@ -1,6 +1,5 @@
 package org.steelworks.ops.workflow.finetune;
 
-import org.steelworks.gpu.model.CudaSupportRule;
 import static org.steelworks.core.json.Mappers.JSON;
 
 import java.io.BufferedReader;
@@ -34,6 +33,7 @@ import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.ShardIndex;
+import org.steelworks.gpu.model.CudaSupportRule;
 import org.steelworks.gpu.plan.OverheadPlan;
 import org.steelworks.ops.run.export.ModelExporter;
 import org.steelworks.ops.run.export.UntrainedTokens;
