@@ -111,9 +111,12 @@ class BatchedSpansTest {
         TrainSpec.Precision fp32 = TrainSpec.Precision.FP32;
 
         OnDevice.run(library -> {
-            KernelSource named = library.source(Arithmetic.V6).replacing("test.ts", NO_BATCHES);
+            // A stored run calls the block's two kernels by these names, and with the released arguments.
+            KernelSource named = library.source(Arithmetic.V6)
+                    .replacing("test.ts", NO_BATCHES)
+                    .withRedirectedCopies("unbatched_", List.of("block_forward", "block_backward"));
             try (KernelLibrary released = KernelLibrary.open(Placement.HOST, named)) {
-                assertThat(gradient(released, MODEL, fp32, Arithmetic.NEWEST, batch)
+                assertThat(gradient(released, MODEL, fp32, Arithmetic.V6, batch)
                                 .buffers())
                         .isEqualTo(gradient(library, MODEL, fp32, Arithmetic.V6, batch)
                                 .buffers())
