@@ -13,7 +13,10 @@ import org.steelworks.core.generation.Decision;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.ClusterSpec;
+import org.steelworks.core.spec.LoraSpec;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.MuonSpec;
+import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.BlockModels;
 import org.steelworks.gpu.fixture.MuonSetups;
@@ -55,6 +58,19 @@ class MuonWorkersTest {
             boolean muon, TrainSpec.Precision precision) throws Exception {
         TrainSpec train = MuonSetups.train(muon ? MuonSpec.DEFAULT : null, precision, TrainSpec.Device.CPU);
         assertSurvivesKills(new RunSetup(new RunId("cores"), TinyModels.withAllCores(), train, 70, "", "", 1000, 0), 2);
+    }
+
+    @Tag("long")
+    @ParameterizedTest
+    @CsvSource({"true, FP32", "false, BF16_MIXED"})
+    void packedExamplesOfTheGeneralBlockAreBitIdenticalUnderKills(boolean lora, TrainSpec.Precision precision)
+            throws Exception {
+        int length = 2 * TestSamples.LONGEST_EXAMPLE;
+        ModelSpec base = TinyModels.withAllCores().toBuilder().maxPositions(length).build();
+        ModelSpec model = lora ? base.withLora(LoraSpec.allLinear(base, 2, 4)) : base;
+        TrainSpec train = MuonSetups.train(null, precision, TrainSpec.Device.CPU);
+        ObjectiveSpec sft = new ObjectiveSpec(length, new ObjectiveSpec.Sft());
+        assertSurvivesKills(new RunSetup(new RunId("packed"), model, train, length, "", "", 1000, 0, sft), 2);
     }
 
     /** These models add the norm places, gates, multipliers, fused projections and carried tensors. */

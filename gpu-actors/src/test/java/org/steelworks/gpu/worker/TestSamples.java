@@ -2,6 +2,7 @@ package org.steelworks.gpu.worker;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.steelworks.core.example.MarkedToken;
@@ -14,6 +15,9 @@ import org.steelworks.core.reward.RewardFunction;
 final class TestSamples {
     /** The length of every prompt. */
     static final int PROMPT_LENGTH = 4;
+
+    /** A longer row of SFT has packed examples. */
+    static final int LONGEST_EXAMPLE = 100;
 
     private TestSamples() {}
 
@@ -37,8 +41,18 @@ final class TestSamples {
         return switch (setup.objective().kind()) {
             case GRPO -> PromptSample.of(Arrays.copyOf(ids, PROMPT_LENGTH), "{}", ids.length);
             case DPO -> PairSample.of(row(ids, 0, rowLength), row(ids, rowLength, rowLength));
-            default -> row(ids, 0, ids.length);
+            default -> ids.length > LONGEST_EXAMPLE ? packedRow(ids) : row(ids, 0, ids.length);
         };
+    }
+
+    /** Divides a row into examples of very different lengths. */
+    private static int[] packedRow(int[] ids) {
+        int[] row = Arrays.stream(ids).map(MarkedToken::target).toArray();
+        Random random = new Random(Arrays.hashCode(ids));
+        for (int at = 0; at < row.length; at += random.nextInt(2, random.nextInt(4) == 0 ? LONGEST_EXAMPLE : 12)) {
+            row[at] = MarkedToken.withExampleStart(MarkedToken.context(ids[at]));
+        }
+        return row;
     }
 
     /**
