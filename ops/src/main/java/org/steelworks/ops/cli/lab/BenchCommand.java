@@ -433,6 +433,11 @@ public final class BenchCommand implements Runnable {
                                     "With --model: train on 2 examples of N tokens per step, instead of 8 short chats.")
                     int length,
             @Option(
+                            names = "--packed",
+                            description = "With --model: pack the 8 chats of a step into one row. The baseline runs"
+                                    + " with padding, and with one chat at a time.")
+                    boolean packed,
+            @Option(
                             names = "--steps",
                             paramLabel = "N",
                             defaultValue = "2",
@@ -446,6 +451,9 @@ public final class BenchCommand implements Runnable {
         }
         if (length != 0 && pretrained == null) {
             throw new CommandFailure(CommandFailure.USAGE, "--seq needs --model");
+        }
+        if (packed && (pretrained == null || length != 0)) {
+            throw new CommandFailure(CommandFailure.USAGE, "--packed needs --model, and cannot be used with --seq");
         }
         if (pretrained != null) {
             ParseResult parsed = spec.commandLine().getParseResult().subcommand();
@@ -461,6 +469,7 @@ public final class BenchCommand implements Runnable {
                             pretrained,
                             rank,
                             length,
+                            packed,
                             threads,
                             steps,
                             transformers,

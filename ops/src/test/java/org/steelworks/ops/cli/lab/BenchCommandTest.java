@@ -60,6 +60,14 @@ class BenchCommandTest {
     }
 
     @Test
+    void shouldRefusePackingWithoutAModel() {
+        CliRun run = CliRun.of("bench", "sft", "--packed");
+
+        assertThat(run.exitCode()).isEqualTo(CommandFailure.USAGE);
+        assertThat(run.err()).contains("--packed needs --model");
+    }
+
+    @Test
     void reportsAnUnusablePythonWithAnInstallHint() {
         CliRun run = bench("checkpoint", "--baseline", "--python", "/no/such/python");
 

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,7 +41,7 @@ class TuningBenchSystemTest {
     void shouldCompareMeasurementsWithThePlannersEstimates() throws IOException {
         RandomModelExport.write(TINY, dir);
         JsonNode report = new ModelTuningBench(
-                        TestLauncher.write(dir, 0), dir.resolve("model"), 0, 0, 1, 1, null, 1, line -> {})
+                        TestLauncher.write(dir, 0), dir.resolve("model"), 0, 0, false, 1, 1, null, 1, line -> {})
                 .run(dir);
 
         assertThat(report.at("/steel/tokens_per_second").asDouble()).isPositive();
@@ -54,11 +56,26 @@ class TuningBenchSystemTest {
     void shouldMeasureLoraOnExamplesOfOneLength() throws IOException {
         RandomModelExport.write(TINY, dir);
         JsonNode report = new ModelTuningBench(
-                        TestLauncher.write(dir, 0), dir.resolve("model"), 2, 200, 1, 1, null, 1, line -> {})
+                        TestLauncher.write(dir, 0), dir.resolve("model"), 2, 200, false, 1, 1, null, 1, line -> {})
                 .run(dir);
 
         assertThat(report.path("examples_per_step").asInt()).isEqualTo(2);
         assertThat(report.path("tokens_per_step").asInt()).isEqualTo(400);
+    }
+
+    @Test
+    void shouldPackTheChatsOfAStepIntoOneRow() throws IOException {
+        RandomModelExport.write(TINY.toBuilder().maxPositions(4096).build(), dir);
+        JsonNode report = new ModelTuningBench(
+                        TestLauncher.write(dir, 0), dir.resolve("model"), 2, 0, true, 1, 2, null, 1, line -> {})
+                .run(dir);
+
+        List<String> ofBaseline = Files.readAllLines(dir.resolve("rows.jsonl"));
+        assertThat(ofBaseline).hasSize(3 * 8).endsWith(ofBaseline.subList(0, 8).toArray(String[]::new));
+        assertThat(dir.resolve("packed.yaml"))
+                .content()
+                .contains("packing: apart", "global_batch: 1\n", "sequence_length: " + report.path("tokens_per_step"));
+        assertThat(report.at("/steel/tokens_per_second").asDouble()).isPositive();
     }
 
     @Test

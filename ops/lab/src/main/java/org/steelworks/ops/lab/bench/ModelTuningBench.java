@@ -23,6 +23,8 @@ import java.util.stream.Collectors;
  * @param loraRank the rank of a LoRA adapter on all linear layers, which the baseline trains with peft; 0 trains all
  *     weights
  * @param length the number of tokens in every example; 0 for short chats of different lengths
+ * @param packed whether every step has the same chats, which we pack into one row. The baseline cannot keep packed
+ *     examples apart in every family, so it runs once with padding, and once with each chat by itself.
  * @param steps the number of timed steps, after one warm-up step
  * @param baseline {@code bench/model_baseline.py}; null for none
  */
@@ -31,6 +33,7 @@ public record ModelTuningBench(
         Path model,
         int loraRank,
         int length,
+        boolean packed,
         int threads,
         int steps,
         TorchBaseline baseline,
@@ -81,9 +84,11 @@ public record ModelTuningBench(
 
     public ObjectNode run(Path folder) throws IOException {
         SteelTraining training = new SteelTraining(steel, 1, threads);
-        Path recipe = recipe(folder);
+        writeExamples(folder);
+        Path separate = recipe(folder, length == 0 ? CHAT_LENGTH_LIMIT : length, false);
         Path rows = folder.resolve("rows.jsonl");
-        long tokens = writeRows(training.rows(recipe, folder), rows);
+        long tokens = writeRows(training.rows(separate, folder), rows);
+        Path recipe = packed ? recipe(folder, tokens / steps, true) : separate;
         progress.accept("running steel plan");
         JsonNode plan = training.plan(recipe, folder);
         progress.accept("running steel train");
@@ -100,14 +105,36 @@ public record ModelTuningBench(
                     run.process().sumOfPeaks() / MEBI,
                     (System.nanoTime() - beganNs) / 1e9);
         });
-        List<Sample> theirs = runs.addIf(baseline != null, "transformers", () -> {
-            JsonNode measured =
-                    baseline.runSft(model, loraRank, rows, threads, microBatch(), batch(), firstLoss[0], folder);
-            double peakMib = measured.path("peak_rss_mb").asDouble();
-            return new Sample(tokens / measured.path("seconds").asDouble(), peakMib, peakMib, Double.NaN);
-        });
+        List<Sample> theirs = runs.addIf(
+                baseline != null,
+                "transformers",
+                () -> baselineSample(rows, tokens, microBatch(), firstLoss[0], folder));
+        List<Sample> unpadded = runs.addIf(
+                baseline != null && packed,
+                "transformers without padding",
+                () -> baselineSample(rows, tokens, 1, firstLoss[0], folder));
         runs.run(repetitions, progress);
-        return report(plan, tokens, ours, theirs);
+        ObjectNode report = report(plan, tokens, ours, theirs);
+        putBaseline(report, "_unpadded", ours, unpadded);
+        return report;
+    }
+
+    private Sample baselineSample(Path rows, long tokens, int microBatch, double firstLoss, Path folder)
+            throws IOException {
+        JsonNode measured = baseline.runSft(model, loraRank, rows, threads, microBatch, batch(), firstLoss, folder);
+        double peakMib = measured.path("peak_rss_mb").asDouble();
+        return new Sample(tokens / measured.path("seconds").asDouble(), peakMib, peakMib, Double.NaN);
+    }
+
+    private void putBaseline(ObjectNode report, String suffix, List<Sample> ours, List<Sample> theirs) {
+        if (theirs.isEmpty()) {
+            return;
+        }
+        String name = (loraRank > 0 ? "peft" : "transformers") + suffix;
+        ObjectNode node = put(report.withObject("/baselines").putObject(name), theirs);
+        ReportMetrics.put(node, "ratio", Median.ofRatios(ours, theirs, Sample::tokensPerSecond));
+        ReportMetrics.put(node, "memory_ratio", Median.ofRatios(ours, theirs, Sample::peakMib));
+        ReportMetrics.put(node, "all_processes_memory_ratio", Median.ofRatios(ours, theirs, Sample::totalPeakMib));
     }
 
     private ObjectNode report(JsonNode plan, long tokens, List<Sample> ours, List<Sample> theirs) {
@@ -124,18 +151,14 @@ public record ModelTuningBench(
         report.put("examples_per_step", batch())
                 .put("micro_batch", microBatch())
                 .put("tokens_per_step", tokens / steps);
+        if (packed) {
+            report.put("packed", true);
+        }
         put(report.putObject("steel"), ours)
                 .put(
                         "all_processes_peak_mib",
                         Math.round(Median.of(ours, Sample::totalPeakMib).value()));
-        if (!theirs.isEmpty()) {
-            ObjectNode baselineNode =
-                    put(report.withObject("/baselines").putObject(loraRank > 0 ? "peft" : "transformers"), theirs);
-            ReportMetrics.put(baselineNode, "ratio", Median.ofRatios(ours, theirs, Sample::tokensPerSecond));
-            ReportMetrics.put(baselineNode, "memory_ratio", Median.ofRatios(ours, theirs, Sample::peakMib));
-            ReportMetrics.put(
-                    baselineNode, "all_processes_memory_ratio", Median.ofRatios(ours, theirs, Sample::totalPeakMib));
-        }
+        putBaseline(report, "", ours, theirs);
         ObjectNode planned = report.putObject("plan");
         compare(
                 planned.putObject("step_seconds"),
@@ -170,28 +193,39 @@ public record ModelTuningBench(
      */
     private long writeRows(String rowsJsonl, Path file) throws IOException {
         List<String> lines = new ArrayList<>();
-        long tokens = 0;
         for (String line : rowsJsonl.lines().toList()) {
-            JsonNode row = JSON.readTree(line);
-            if (!row.path("held_out").asBoolean()) {
-                tokens += lines.size() < batch() ? 0 : row.path("ids").size();
+            if (!JSON.readTree(line).path("held_out").asBoolean()) {
                 lines.add(line);
             }
         }
-        if (lines.size() != batch() * (steps + 1)) {
+        if (lines.size() != distinctExamples()) {
             throw new BenchFailure("the tokenizer of " + model + " needs more than " + CHAT_LENGTH_LIMIT
                     + " tokens for " + MAX_WORDS + " English words: measure another model");
         }
+        while (lines.size() < batch() * (steps + 1)) {
+            lines.add(lines.get(lines.size() - batch()));
+        }
         Files.write(file, lines);
+        long tokens = 0;
+        for (String line : lines.subList(batch(), lines.size())) {
+            tokens += JSON.readTree(line).path("ids").size();
+        }
         return tokens;
     }
 
-    private Path recipe(Path folder) throws IOException {
+    private int distinctExamples() {
+        return packed ? batch() : batch() * (steps + 1);
+    }
+
+    private void writeExamples(Path folder) throws IOException {
         SplittableRandom random = new SplittableRandom(SEED);
-        Files.writeString(folder.resolve("train.jsonl"), examples(random, batch() * (steps + 1)));
+        Files.writeString(folder.resolve("train.jsonl"), examples(random, distinctExamples()));
         Files.writeString(folder.resolve("validation.jsonl"), examples(random, microBatch()));
+    }
+
+    private Path recipe(Path folder, long rowTokens, boolean oneRow) throws IOException {
         return Files.writeString(
-                folder.resolve("sft.yaml"),
+                folder.resolve(oneRow ? "packed.yaml" : "sft.yaml"),
                 """
                 kind: sft
                 model: {init: %s}
@@ -201,6 +235,7 @@ public record ModelTuningBench(
                   validation: [{path: validation.jsonl}]
                   sequence_length: %d
                   too_long: %s
+                  packing: %s
                   order: sequential
                 train:
                   steps: %d
@@ -214,12 +249,13 @@ public record ModelTuningBench(
                         .formatted(
                                 TextNode.valueOf(model.toAbsolutePath().toString()),
                                 loraRank,
-                                length == 0 ? CHAT_LENGTH_LIMIT : length,
+                                rowTokens,
                                 length == 0 ? "drop" : "cut",
+                                oneRow ? "apart" : "none",
                                 steps + 1,
-                                batch(),
-                                microBatch(),
-                                MICRO_BATCHES));
+                                oneRow ? 1 : batch(),
+                                oneRow ? 1 : microBatch(),
+                                oneRow ? 1 : MICRO_BATCHES));
     }
 
     /**
