@@ -132,6 +132,31 @@ class CudaRunsSystemTest {
         assertThat(steel("checkpoint", "inspect", alone.run.dir())).contains("nf4", "fused");
     }
 
+    /** A row has several examples of uneven lengths, which the delta rule and attention compute together. */
+    @ParameterizedTest(name = "LoRA rank {0}, {1}")
+    @CsvSource({"4, bf16-mixed", "0, fp32"})
+    void packedExamplesOfTheGeneralBlockMatchTheCpuAndSurviveAKill(int loraRank, String precision) throws IOException {
+        String name = "packed-" + loraRank;
+        TinyWrapper.write(folder.resolve(name));
+        Files.write(
+                folder.resolve(name + ".jsonl"),
+                IntStream.range(0, 100)
+                        .mapToObj(i -> "{\"prompt\": \"%d\", \"completion\": \"%s\"}"
+                                .formatted(i, "7".repeat(1 + i * i % 71)))
+                        .toList());
+        Path recipe = Files.writeString(
+                folder.resolve(name + ".yaml"),
+                Files.readString(recipe("sft", loraRank, precision, "fp32"))
+                        .replace("init: model", "init: " + name)
+                        .replace("sft.jsonl}], sequence_length: 200", name + ".jsonl}], sequence_length: 256"));
+        Job cpu = submit(recipe, "cpu", 1);
+        Job gpu = submit(recipe, "cuda", 1);
+
+        assertFollows(awaitMetrics(gpu), awaitMetrics(cpu), "sft", precision);
+        assertKillChangesNoBit(recipe, gpu);
+        assertThat(steel("checkpoint", "inspect", gpu.run.dir())).contains("fused");
+    }
+
     /** Each micro-batch decodes 12 answers together. They end at different steps, so the stacked states are rebuilt. */
     @Test
     void stackedRolloutsSurviveAKill() throws IOException {
