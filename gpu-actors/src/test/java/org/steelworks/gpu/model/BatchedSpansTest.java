@@ -116,8 +116,7 @@ class BatchedSpansTest {
                     .replacing("test.ts", NO_BATCHES)
                     .withRedirectedCopies("unbatched_", List.of("block_forward", "block_backward"));
             try (KernelLibrary released = KernelLibrary.open(Placement.HOST, named)) {
-                assertThat(gradient(released, MODEL, fp32, Arithmetic.V6, batch)
-                                .buffers())
+                assertThat(gradient(released, MODEL, fp32, Arithmetic.V6, batch).buffers())
                         .isEqualTo(gradient(library, MODEL, fp32, Arithmetic.V6, batch)
                                 .buffers())
                         .isNotEqualTo(gradient(library, MODEL, fp32, Arithmetic.NEWEST, batch)

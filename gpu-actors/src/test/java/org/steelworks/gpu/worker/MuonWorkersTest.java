@@ -66,7 +66,8 @@ class MuonWorkersTest {
     void packedExamplesOfTheGeneralBlockAreBitIdenticalUnderKills(boolean lora, TrainSpec.Precision precision)
             throws Exception {
         int length = 2 * TestSamples.LONGEST_EXAMPLE;
-        ModelSpec base = TinyModels.withAllCores().toBuilder().maxPositions(length).build();
+        ModelSpec base =
+                TinyModels.withAllCores().toBuilder().maxPositions(length).build();
         ModelSpec model = lora ? base.withLora(LoraSpec.allLinear(base, 2, 4)) : base;
         TrainSpec train = MuonSetups.train(null, precision, TrainSpec.Device.CPU);
         ObjectiveSpec sft = new ObjectiveSpec(length, new ObjectiveSpec.Sft());

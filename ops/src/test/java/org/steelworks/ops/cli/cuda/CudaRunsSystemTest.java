@@ -141,8 +141,8 @@ class CudaRunsSystemTest {
         Files.write(
                 folder.resolve(name + ".jsonl"),
                 IntStream.range(0, 100)
-                        .mapToObj(i -> "{\"prompt\": \"%d\", \"completion\": \"%s\"}"
-                                .formatted(i, "7".repeat(1 + i * i % 71)))
+                        .mapToObj(i ->
+                                "{\"prompt\": \"%d\", \"completion\": \"%s\"}".formatted(i, "7".repeat(1 + i * i % 71)))
                         .toList());
         Path recipe = Files.writeString(
                 folder.resolve(name + ".yaml"),
