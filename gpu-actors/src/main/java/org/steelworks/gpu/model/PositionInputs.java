@@ -29,8 +29,10 @@ final class PositionInputs {
         this.library = library;
         this.queryScale = spec.blocks().queryScale();
         this.rotary = new RotaryTable(library, spec, spec.rope(), LayerType.FULL_ATTENTION);
-        this.slidingRotary =
-                slidingRope == null ? null : new RotaryTable(library, spec, slidingRope, LayerType.SLIDING_ATTENTION);
+        this.slidingRotary = slidingRope == null && spec.blocks().fullHeadSize() == 0
+                ? null
+                : new RotaryTable(
+                        library, spec, slidingRope == null ? spec.rope() : slidingRope, LayerType.SLIDING_ATTENTION);
     }
 
     /** For rows that all have the positions {@code [from, to)}. */
