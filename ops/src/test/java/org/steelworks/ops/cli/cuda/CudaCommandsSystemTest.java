@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.SparseModel;
 import org.steelworks.ops.cli.SteelProcess;
 import org.steelworks.ops.cli.TinyRun;
 import org.steelworks.ops.cli.TrainedRun;
@@ -92,6 +93,30 @@ class CudaCommandsSystemTest {
                 .doesNotContain("\"threads\"");
         assertThat(run().steps()).isEqualTo(10);
         assertThat(processesThatLaunched("flash_bwd")).isEqualTo(2);
+    }
+
+    @Test
+    void planTimesPackedExamplesOfTheGeneralBlock() throws Exception {
+        SparseModel.write(
+                folder.resolve("model"),
+                """
+                {"model_type": "lfm2", "vocab_size": 512, "hidden_size": 64, "block_ff_dim": 64, "num_hidden_layers": 2,
+                 "num_attention_heads": 2, "num_key_value_heads": 2, "full_attn_idxs": [1]}
+                """);
+        Files.writeString(folder.resolve("rows.jsonl"), "{\"prompt\": \"1+1\", \"answer\": \"2\"}\n".repeat(40));
+        Path recipe = Files.writeString(
+                folder.resolve("recipe.yaml"),
+                """
+                kind: sft
+                model: {init: model}
+                data: {train: [{path: rows.jsonl}], template: plain, sequence_length: 32, packing: apart}
+                train: {device: cuda, precision: bf16-mixed, kernels: stock, global_batch: 2, micro_batch: 2}
+                """);
+
+        assertSucceeds(start("plan", recipe, "--json"));
+
+        assertThat(output()).contains("tokens_per_second");
+        assertThat(processesThatLaunched("flash_bwd")).isEqualTo(1);
     }
 
     @Test

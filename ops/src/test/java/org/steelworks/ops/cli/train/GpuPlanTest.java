@@ -1,6 +1,7 @@
 package org.steelworks.ops.cli.train;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
@@ -10,10 +11,13 @@ import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.spec.RunSpec;
@@ -26,6 +30,7 @@ import org.steelworks.ops.run.finetune.Workload;
 import org.steelworks.ops.run.plan.GpuStepTimeEstimate;
 import org.steelworks.ops.run.plan.SharedMemoryFolder;
 import org.steelworks.ops.run.recipe.RunRecipes;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Tests what {@code steel plan} says about GPUs that this machine does not have. */
 class GpuPlanTest {
@@ -99,6 +104,52 @@ class GpuPlanTest {
 
             assertThat(fastest).isEqualTo(rank == 0 ? 2 : 8);
         }
+    }
+
+    /**
+     * The expected times are those that bench/gpu_step.py computes for packed.yaml, from its counts of each operator.
+     * The plan has only a rate for each kind of core, so it may differ by a quarter.
+     */
+    @ParameterizedTest
+    @CsvSource({"qwen3.5-0.8b, 0.59, 1.32", "gemma3-1b, 0.28, 0.45", "lfm2-1.2b, 0.29, 0.34"})
+    void shouldEstimateAMicroBatchOf64PackedExamples(String model, double seconds, double secondsOfEarlierRelease)
+            throws IOException {
+        Files.write(
+                folder.resolve("rows.jsonl"),
+                IntStream.range(0, 256)
+                        .mapToObj(i -> "{\"prompt\": \"%d\", \"answer\": \"%s\"}".formatted(i % 10, "1".repeat(38)))
+                        .toList());
+        RunSpec.Training run = benchmark("packed.yaml", model);
+        Workload workload = Workload.of(run);
+
+        assertThat(workload.examples()).isCloseTo(64, withinPercentage(5));
+        assertThat(secondsOn4090(run, workload)).isCloseTo(seconds, withinPercentage(25));
+        assertThat(secondsOn4090(run, workload.withArithmetic(Arithmetic.V6)))
+                .isCloseTo(secondsOfEarlierRelease, withinPercentage(25));
+    }
+
+    @Test
+    void shouldEstimateThatOnlyARunOfAnEarlierReleaseDecodesEachRowByItself() throws IOException {
+        RunSpec.Training run = benchmark("decode.yaml", "qwen3.5-0.8b");
+        Workload workload = Workload.full(run);
+
+        assertThat(secondsOn4090(run, workload.withArithmetic(Arithmetic.V6)))
+                .isGreaterThan(4 * secondsOn4090(run, workload));
+    }
+
+    /** Reads a recipe of bench/gpu_recipes for one of its models, with this test's rows. */
+    private RunSpec.Training benchmark(String recipe, String model) throws IOException {
+        Path recipes = TinyModel.home().resolve("bench/gpu_recipes");
+        SparseModel.write(folder.resolve(model), Files.readString(recipes.resolve(model + "/config.json")));
+        Files.copy(folder.resolve("rows.jsonl"), folder.resolve("unused.jsonl"));
+        List<String> settings = List.of("model.init=" + folder.resolve(model), "data.template=plain");
+        return RunRecipes.reader()
+                .read(Files.copy(recipes.resolve(recipe), folder.resolve(recipe)), new Overrides(settings, Map.of()))
+                .training();
+    }
+
+    private static double secondsOn4090(RunSpec.Training run, Workload workload) {
+        return new GpuStepTimeEstimate(run, workload, new GpuBudget(89, 24 * GIB, 24 * GIB)).microBatchSeconds();
     }
 
     @Test

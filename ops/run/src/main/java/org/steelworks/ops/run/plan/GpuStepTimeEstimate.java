@@ -1,10 +1,12 @@
 package org.steelworks.ops.run.plan;
 
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.steelworks.core.model.FlopCount;
 import org.steelworks.core.model.HostPlan;
 import org.steelworks.core.model.LayerSamples;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.Block;
 import org.steelworks.core.spec.LayerType;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
@@ -33,10 +35,22 @@ public record GpuStepTimeEstimate(RunSpec.Training run, Workload workload, GpuBu
 
     private static final double DECODING_LAYER_SECONDS = 1.2e-3;
 
-    /** The general block launches about twice as many kernels, and decodes each sequence with its own launches. */
+    /** The general block launches about twice as many kernels. */
     private static final double GENERAL_BLOCK_FACTOR = 2;
 
-    private static final double DECODING_SEQUENCE_SECONDS = 0.2e-3;
+    /** In a run of an earlier release, each layer of the general block has launches for each sequence. */
+    private static final double SEQUENCE_SECONDS = 0.2e-3;
+
+    /** What the delta rule adds to those launches in training. */
+    private static final double DELTA_RULE_SEQUENCE_SECONDS = 0.5e-3;
+
+    /** The general block's further element-wise traffic for each input of a core, fitted to gpu_step.py's counts. */
+    private static final double CORE_BYTES = 50;
+
+    private static final double DELTA_RULE_BYTES = 400;
+
+    /** A card moves one byte in about the time of this many FLOPs in bf16. */
+    private static final double FLOPS_PER_BYTE = 180;
 
     /** The delta rule launches kernels for each chunk of tokens in turn. */
     private static final double DELTA_RULE_SECONDS_PER_TOKEN = 5e-6;
@@ -64,20 +78,20 @@ public record GpuStepTimeEstimate(RunSpec.Training run, Workload workload, GpuBu
         RunTraits traits = run.traits();
         boolean mixedPrecision = train.precision() == TrainSpec.Precision.BF16_MIXED;
         double rows = workload.computed().layers() * train.microBatch() * traits.sequencesPerSample();
-        boolean general = model.needsGeneralBlock(workload.length());
-        double forwardBackwardSeconds = passSeconds(model, rows, workload.length(), mixedPrecision);
+        double forwardBackwardSeconds = passSeconds(model, rows, mixedPrecision);
         double microBatchSeconds = forwardBackwardSeconds * (train.recomputeLayers() > 0 ? 1.5 : 1);
         if (traits.hasFrozenModel()) {
             microBatchSeconds += train.distill()
-                    .map(distill -> FlopCount.FORWARD_FRACTION
-                            * passSeconds(distill.teacher(), rows, workload.length(), mixedPrecision))
+                    .map(distill -> FlopCount.FORWARD_FRACTION * passSeconds(distill.teacher(), rows, mixedPrecision))
                     .orElse(forwardBackwardSeconds / 2);
         }
         if (traits.hasRollouts()) {
             double weightBytes = (double) table.base().elements() * (mixedPrecision ? Short.BYTES : Float.BYTES);
             double sequences = (double) train.microBatch() * traits.sequencesPerSample();
+            boolean oneByOne = model.needsGeneralBlock(workload.length())
+                    && !workload.arithmetic().batchesSpans();
             double layerSeconds =
-                    DECODING_LAYER_SECONDS + sequences * (general ? DECODING_SEQUENCE_SECONDS : ROW_LAYER_SECONDS);
+                    DECODING_LAYER_SECONDS + sequences * (oneByOne ? SEQUENCE_SECONDS : ROW_LAYER_SECONDS);
             microBatchSeconds += (workload.sampled() == null
                             ? traits.rolloutTokens()
                             : workload.sampled().answerTokens())
@@ -90,16 +104,46 @@ public record GpuStepTimeEstimate(RunSpec.Training run, Workload workload, GpuBu
         return microBatchSeconds;
     }
 
-    /** The time of a forward and backward pass. */
-    private double passSeconds(ModelSpec model, double rows, int length, boolean mixedPrecision) {
-        int deltaLayers = LayerSamples.counts(model).getOrDefault(LayerType.LINEAR_ATTENTION, 0);
+    /** The time of a forward and backward pass: the longer of the launches and the GPU's work. */
+    private double passSeconds(ModelSpec model, double rows, boolean mixedPrecision) {
+        double tokens = rows * workload.length();
+        int exampleLength = exampleLength();
+        double bf16Flops = BF16_FLOPS.getOrDefault(gpu.capability(), MID_RANGE_BF16_FLOPS);
+        double productSeconds = tokens
+                / exampleLength
+                * FlopCount.ofSequence(model, exampleLength)
+                / (mixedPrecision ? bf16Flops : FP32_FLOPS);
+        if (!model.needsGeneralBlock(workload.length())) {
+            return Math.max(model.layers() * TRAINING_LAYER_SECONDS, productSeconds);
+        }
         return Math.max(
-                model.layers() * TRAINING_LAYER_SECONDS * (model.needsGeneralBlock(length) ? GENERAL_BLOCK_FACTOR : 1)
-                        + deltaLayers * rows * length * DELTA_RULE_SECONDS_PER_TOKEN,
-                rows
-                        * FlopCount.ofSequence(model, length)
-                        / (mixedPrecision
-                                ? BF16_FLOPS.getOrDefault(gpu.capability(), MID_RANGE_BF16_FLOPS)
-                                : FP32_FLOPS));
+                blockLaunchSeconds(model, tokens),
+                productSeconds + tokens * coreBytesPerToken(model) * FLOPS_PER_BYTE / bf16Flops);
+    }
+
+    /** The mean length of the sequences that a layer mixes. A packed row has several. */
+    private int exampleLength() {
+        double rows = (double) run.train().microBatch() * run.traits().sequencesPerSample();
+        return (int) Math.max(1, Math.round(workload.length() * Math.min(1, rows / workload.examples())));
+    }
+
+    private double blockLaunchSeconds(ModelSpec model, double tokens) {
+        int deltaLayers = LayerSamples.counts(model).getOrDefault(LayerType.LINEAR_ATTENTION, 0);
+        double seconds = model.layers() * TRAINING_LAYER_SECONDS * GENERAL_BLOCK_FACTOR;
+        if (workload.arithmetic().batchesSpans()) {
+            return seconds + deltaLayers * DELTA_RULE_SECONDS_PER_TOKEN * exampleLength();
+        }
+        return seconds
+                + deltaLayers * DELTA_RULE_SECONDS_PER_TOKEN * tokens
+                + workload.examples() * (model.layers() * SEQUENCE_SECONDS + deltaLayers * DELTA_RULE_SEQUENCE_SECONDS);
+    }
+
+    private static double coreBytesPerToken(ModelSpec model) {
+        return IntStream.range(0, model.layers())
+                .boxed()
+                .flatMap(layer -> Block.of(model, layer).stream())
+                .mapToDouble(block ->
+                        block.inputWidth() * (block.core() == Block.Core.DELTA_RULE ? DELTA_RULE_BYTES : CORE_BYTES))
+                .sum();
     }
 }
