@@ -7,7 +7,6 @@ import java.nio.channels.FileChannel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
-import org.apache.commons.io.input.BoundedInputStream;
 import org.steelworks.data.read.Container;
 import org.steelworks.data.read.LineSource;
 import org.steelworks.data.read.OpenRecords;
@@ -38,6 +37,7 @@ final class FileTasks implements BatchTasks {
     /** Null unless the file has a column of token ids. */
     private IdRowEncoder idRows;
 
+    private boolean readsRanges;
     private long offset;
     private long recordsToSkip;
     private FileChannel channel;
@@ -55,6 +55,9 @@ final class FileTasks implements BatchTasks {
                     ? new PackInput(
                             file, new FormatDetector.Detection(RawFormat.JSONL, Container.LINES, Encoding.UTF_8))
                     : PackInput.openTextOrIds(file, encoder.rules().fields());
+            readsRanges = input.detection().container() == Container.LINES
+                    && Container.LINES.isSplittable(file.name(), file.path())
+                    && input.detection().encoding() == Encoding.UTF_8;
             if (input.column().isPresent()) {
                 idRows = IdRowEncoder.of(
                         input, encoder.marks(), encoder.tokenizer().vocabularySize());
@@ -82,9 +85,7 @@ final class FileTasks implements BatchTasks {
             ended = true;
             return () -> readDocument(skip);
         }
-        if (container == Container.LINES
-                && container.isSplittable(file.name(), file.path())
-                && input.detection().encoding() == Encoding.UTF_8) {
+        if (readsRanges) {
             long start = offset;
             long end = lineStartAfter(start + BATCH_BYTES);
             offset = end;
@@ -103,24 +104,24 @@ final class FileTasks implements BatchTasks {
             channel = FileChannel.open(file.path());
         }
         ByteBuffer bytes = ByteBuffer.allocate(SEARCH_BYTES);
-        boolean afterReturn = false;
         for (long position = from; channel.read(bytes.clear(), position) >= 0; position += bytes.position()) {
-            for (int i = 0; i < bytes.position(); i++) {
-                byte b = bytes.get(i);
-                if (b == '\n' || afterReturn) {
-                    return position + i + (b == '\n' ? 1 : 0);
+            int end = LineSource.lineEnd(bytes.array(), 0, bytes.position());
+            if (end < bytes.position()) {
+                long next = position + end + 1;
+                if (bytes.get(end) == '\n') {
+                    return next;
                 }
-                afterReturn = b == '\r';
+                if (channel.read(bytes.clear(), next) < 0) {
+                    return FILE_END;
+                }
+                return bytes.get(0) == '\n' ? next + 1 : next;
             }
         }
         return FILE_END;
     }
 
     private PackBatch readRange(long start, long end, long skip) throws IOException {
-        try (RecordSource lines = lines(BoundedInputStream.builder()
-                .setInputStream(RawFile.open(file.path(), start))
-                .setMaxCount(end - start)
-                .get())) {
+        try (RecordSource lines = lines(RawFile.openRange(file.path(), start, end))) {
             List<PackBatch.Row> rows = encode(readRemaining(lines, skip), start == 0);
             return end == FILE_END
                     ? finalBatch(rows, blankLines(lines))

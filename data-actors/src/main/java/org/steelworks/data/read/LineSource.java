@@ -94,7 +94,7 @@ public final class LineSource implements RecordSource {
                 }
             }
             readAny = true;
-            int end = lineEnd();
+            int end = lineEnd(buffer, position, limit);
             int copyLength = (int) Math.min(end - position, Math.max(0, maxBytes - length));
             if (copyLength > 0) {
                 pieces.add(Arrays.copyOfRange(buffer, position, position + copyLength));
@@ -139,15 +139,16 @@ public final class LineSource implements RecordSource {
         return new RawLine(lines, records++, bytes, "", false);
     }
 
-    private int lineEnd() {
-        int end = position;
-        for (; end <= limit - Long.BYTES; end += Long.BYTES) {
-            long eight = EightBytes.get(buffer, end);
+    /** Returns the offset of the first LF or CR in {@code bytes[from, to)}, or {@code to}. */
+    public static int lineEnd(byte[] bytes, int from, int to) {
+        int end = from;
+        for (; end + Long.BYTES <= to; end += Long.BYTES) {
+            long eight = EightBytes.get(bytes, end);
             if ((EightBytes.equalTo(eight, '\n') | EightBytes.equalTo(eight, '\r')) != 0) {
                 break;
             }
         }
-        while (end < limit && buffer[end] != '\n' && buffer[end] != '\r') {
+        while (end < to && bytes[end] != '\n' && bytes[end] != '\r') {
             end++;
         }
         return end;

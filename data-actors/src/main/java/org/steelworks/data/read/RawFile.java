@@ -6,6 +6,7 @@ import java.io.EOFException;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -107,6 +108,29 @@ public final class RawFile {
             channel.close();
             throw e;
         }
+    }
+
+    /** Opens the bytes from offset {@code start} up to {@code end} or the file's end, without a buffer. */
+    public static InputStream openRange(Path path, long start, long end) throws IOException {
+        FileChannel channel = FileChannel.open(path);
+        return new BlockStream() {
+            private long position = start;
+
+            @Override
+            public int read(byte[] into, int from, int length) throws IOException {
+                if (position >= end) {
+                    return -1;
+                }
+                int read = channel.read(ByteBuffer.wrap(into, from, (int) Math.min(length, end - position)), position);
+                position += Math.max(read, 0);
+                return read;
+            }
+
+            @Override
+            public void close() throws IOException {
+                channel.close();
+            }
+        };
     }
 
     /**

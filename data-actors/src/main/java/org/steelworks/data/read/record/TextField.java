@@ -1,6 +1,7 @@
 package org.steelworks.data.read.record;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -49,10 +50,13 @@ public record TextField(String name) {
     }
 
     private List<String> names() {
-        return Stream.of(name.split(","))
-                .map(String::strip)
-                .filter(fieldName -> !fieldName.isEmpty())
-                .toList();
+        List<String> names = new ArrayList<>();
+        for (String candidate : name.split(",", -1)) {
+            if (!candidate.isBlank()) {
+                names.add(candidate.strip());
+            }
+        }
+        return names;
     }
 
     /** The table columns that may contain the field. */
