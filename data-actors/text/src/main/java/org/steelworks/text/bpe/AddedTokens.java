@@ -5,6 +5,7 @@ import com.ibm.icu.lang.UProperty;
 import java.util.ArrayList;
 import java.util.List;
 import org.agrona.collections.Int2IntHashMap;
+import org.steelworks.text.bytes.EightBytes;
 
 /**
  * Finds added tokens by leftmost-longest matching. Whitespace stripping follows Hugging Face's library. As in that
@@ -100,7 +101,7 @@ final class AddedTokens {
     /** The first offset at which a token may start, or {@code to}. */
     private int nextCandidate(byte[] text, int from, int to) {
         if (firstBytes <= 1) {
-            return firstBytes == 0 ? to : PackedBytes.indexOf(lastFirstByte, text, from, to);
+            return firstBytes == 0 ? to : EightBytes.indexOf(lastFirstByte, text, from, to);
         }
         int at = from;
         while (at < to && !isFirstByte[text[at] & 0xFF]) {

@@ -5,6 +5,7 @@ import com.ibm.icu.text.Normalizer2;
 import com.ibm.icu.util.VersionInfo;
 import java.util.Arrays;
 import java.util.TreeMap;
+import org.steelworks.text.bytes.EightBytes;
 
 /**
  * NFC normalization that matches Hugging Face tokenizers, which uses Unicode 9. Newer characters are unchanged, and
@@ -66,8 +67,8 @@ final class CanonicalComposition {
     /** The offset of the first character that NFC may change, or {@code to}. */
     private static int nextChange(byte[] text, int from, int to) {
         for (int block = from; block < to; block += Math.min(Long.BYTES, to - block)) {
-            long bytes = PackedBytes.padded(text, block);
-            for (long leads = bytes & (bytes << 1) & PackedBytes.HIGH_BITS; leads != 0; leads &= leads - 1) {
+            long bytes = EightBytes.padded(text, block);
+            for (long leads = EightBytes.leadBytes(bytes); leads != 0; leads &= leads - 1) {
                 int at = block + (Long.numberOfTrailingZeros(leads) >> 3);
                 if (at < to && mayChangeAt(text, at)) {
                     return at;

@@ -1,6 +1,7 @@
 package org.steelworks.text.bpe;
 
 import java.util.Arrays;
+import org.steelworks.text.bytes.EightBytes;
 
 /**
  * A bounded cache of the token IDs of pieces that are too long for the {@link WordCache}, such as indentation and ruled
@@ -64,8 +65,8 @@ final class LongWordCache {
         int last = to - Long.BYTES;
         long hash = to - from;
         for (int at = from; at < last; at += Long.BYTES) {
-            hash = Long.rotateLeft((hash ^ PackedBytes.at(text, at)) * 0x9E3779B97F4A7C15L, 29);
+            hash = Long.rotateLeft((hash ^ EightBytes.get(text, at)) * 0x9E3779B97F4A7C15L, 29);
         }
-        return (int) (((hash ^ PackedBytes.at(text, last)) * 0xC2B2AE3D27D4EB4FL) >>> (Long.SIZE - SLOT_BITS));
+        return (int) (((hash ^ EightBytes.get(text, last)) * 0xC2B2AE3D27D4EB4FL) >>> (Long.SIZE - SLOT_BITS));
     }
 }

@@ -1,5 +1,7 @@
 package org.steelworks.text.bpe;
 
+import org.steelworks.text.bytes.EightBytes;
+
 /**
  * Cuts a text into segments whose IDs do not depend on the text around them. It cuts only where two adjacent bytes
  * prove that, so it needs one table lookup for each byte and no branch. Most segments of English text are one word. The
@@ -84,7 +86,7 @@ final class Segmenter {
         long cuts = 0;
         int done = 0;
         for (; done + STEP <= pairs; done += STEP) {
-            cuts |= (long) cutsWithin(PackedBytes.at(text, from + done)) << done;
+            cuts |= (long) cutsWithin(EightBytes.get(text, from + done)) << done;
         }
         for (; done < pairs; done++) {
             cuts |= (long) table[(text[from + done] & 0xFF) | ((text[from + done + 1] & 0xFF) << 8)] << done;

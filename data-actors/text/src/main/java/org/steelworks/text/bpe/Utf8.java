@@ -1,6 +1,7 @@
 package org.steelworks.text.bpe;
 
 import java.nio.charset.StandardCharsets;
+import org.steelworks.text.bytes.EightBytes;
 
 /** Helpers for code points in UTF-8 byte arrays. The input must be valid unless stated otherwise. */
 public final class Utf8 {
@@ -21,7 +22,7 @@ public final class Utf8 {
         byte leadByte = text[offset];
         return leadByte >= 0
                 ? leadByte
-                : (int) (PackedBytes.padded(text, offset) & PackedBytes.firstBytes(length(leadByte)));
+                : (int) (EightBytes.padded(text, offset) & EightBytes.firstBytes(length(leadByte)));
     }
 
     /** Returns an ASCII character followed by {@code text[from, to)}. */

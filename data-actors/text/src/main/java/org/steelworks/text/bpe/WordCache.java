@@ -1,5 +1,7 @@
 package org.steelworks.text.bpe;
 
+import org.steelworks.text.bytes.EightBytes;
+
 /**
  * A bounded cache of the token IDs of short texts. The key holds the text's bytes, length and kind, so a hit is always
  * exact. Each set has two entries, with the more recently used first. The table starts small and grows with use, so a
@@ -48,8 +50,8 @@ final class WordCache {
 
     static {
         for (int length = 1; length <= MAX_BYTES; length++) {
-            LOW_MASKS[length] = PackedBytes.firstBytes(Math.min(length, Long.BYTES));
-            HIGH_MASKS[length] = length > Long.BYTES ? PackedBytes.firstBytes(length - Long.BYTES) : 0;
+            LOW_MASKS[length] = EightBytes.firstBytes(Math.min(length, Long.BYTES));
+            HIGH_MASKS[length] = length > Long.BYTES ? EightBytes.firstBytes(length - Long.BYTES) : 0;
             LENGTHS[length] = (long) length << LENGTH_SHIFT;
         }
         LENGTHS[MAX_BYTES + 1] = ~KEY_MASK;
@@ -69,9 +71,9 @@ final class WordCache {
         for (int i = 0; i < size; i++) {
             int from = bounds[i];
             int length = Math.min(bounds[i + 1] - from, MAX_BYTES + 1);
-            long low = PackedBytes.padded(text, from) & LOW_MASKS[length];
+            long low = EightBytes.padded(text, from) & LOW_MASKS[length];
             long high =
-                    (PackedBytes.padded(text, from + Long.BYTES) & HIGH_MASKS[length]) | LENGTHS[length] | batch.kind;
+                    (EightBytes.padded(text, from + Long.BYTES) & HIGH_MASKS[length]) | LENGTHS[length] | batch.kind;
             batch.lows[i] = low;
             batch.highs[i] = high;
             batch.hashes[i] = hash(low, high);
