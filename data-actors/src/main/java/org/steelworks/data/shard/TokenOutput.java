@@ -21,16 +21,27 @@ final class TokenOutput implements AutoCloseable {
     private static final int BUFFERS = 4;
     private static final int BUFFER_TOKENS = 1 << 17;
 
+    /** The IDs of one write, and room for their bytes. */
+    private static final class Buffer {
+        private final int[] ids = new int[BUFFER_TOKENS];
+        private final ByteBuffer bytes;
+
+        Buffer(TokenType type) {
+            bytes = ByteBuffer.allocate(BUFFER_TOKENS * type.bytes());
+        }
+    }
+
     private final TokenType type;
     private final ExecutorService threads = Executors.newFixedThreadPool(BUFFERS, Daemons.named("shard-write"));
-    private final Deque<Future<int[]>> pendingWrites = new ArrayDeque<>();
-    private int[] buffer = new int[BUFFER_TOKENS];
+    private final Deque<Future<Buffer>> pendingWrites = new ArrayDeque<>();
+    private Buffer buffer;
     private int bufferedTokens;
     private FileChannel file;
     private long position;
 
     TokenOutput(TokenType type) {
         this.type = type;
+        this.buffer = new Buffer(type);
     }
 
     /** Switches to another file, starting at byte offset {@code from}. The previous file must be flushed first. */
@@ -42,13 +53,13 @@ final class TokenOutput implements AutoCloseable {
     void write(int[] ids, int from, int to) throws IOException {
         int at = from;
         while (at < to) {
-            int count = Math.min(to - at, buffer.length - bufferedTokens);
-            System.arraycopy(ids, at, buffer, bufferedTokens, count);
+            int count = Math.min(to - at, BUFFER_TOKENS - bufferedTokens);
+            System.arraycopy(ids, at, buffer.ids, bufferedTokens, count);
             at += count;
             bufferedTokens += count;
-            if (bufferedTokens == buffer.length) {
+            if (bufferedTokens == BUFFER_TOKENS) {
                 submit();
-                buffer = pendingWrites.size() < BUFFERS ? new int[BUFFER_TOKENS] : awaitOldest();
+                buffer = pendingWrites.size() < BUFFERS ? new Buffer(type) : awaitOldest();
             }
         }
     }
@@ -63,21 +74,22 @@ final class TokenOutput implements AutoCloseable {
 
     private void submit() {
         FileChannel target = file;
-        int[] ids = buffer;
+        Buffer full = buffer;
         int count = bufferedTokens;
         long start = position;
         pendingWrites.add(threads.submit(() -> {
-            ByteBuffer bytes = type.encode(ids, count);
+            ByteBuffer bytes = full.bytes;
+            type.encode(full.ids, count, bytes);
             while (bytes.hasRemaining()) {
                 target.write(bytes, start + bytes.position());
             }
-            return ids;
+            return full;
         }));
         position += (long) count * type.bytes();
         bufferedTokens = 0;
     }
 
-    private int[] awaitOldest() throws IOException {
+    private Buffer awaitOldest() throws IOException {
         try {
             return pendingWrites.remove().get();
         } catch (ExecutionException e) {

@@ -62,9 +62,9 @@ public enum TokenType {
         }
     }
 
-    /** Returns the little-endian bytes of the first {@code count} ids, which must fit. */
-    public ByteBuffer encode(int[] ids, int count) {
-        ByteBuffer into = ByteBuffer.allocate(count * bytes).order(ByteOrder.LITTLE_ENDIAN);
+    /** Replaces the content of a buffer by the little-endian bytes of the first {@code count} ids, which must fit. */
+    public void encode(int[] ids, int count, ByteBuffer into) {
+        into.clear().limit(count * bytes).order(ByteOrder.LITTLE_ENDIAN);
         // Bulk copies of the types that packing writes are several times faster than writing each id.
         switch (this) {
             case INT32 -> into.asIntBuffer().put(ids, 0, count);
@@ -81,7 +81,7 @@ public enum TokenType {
                 }
             }
         }
-        return into.rewind();
+        into.rewind();
     }
 
     /**
