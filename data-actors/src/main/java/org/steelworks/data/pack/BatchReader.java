@@ -50,6 +50,11 @@ final class BatchReader implements Closeable {
             return batch;
         } catch (IOException e) {
             throw readError(e);
+        } catch (IllegalStateException e) {
+            if (e.getCause() instanceof OutOfMemoryError cause) {
+                throw readError(new HeapExhausted(cause));
+            }
+            throw e;
         }
     }
 
@@ -65,6 +70,8 @@ final class BatchReader implements Closeable {
             }
         } catch (IOException e) {
             failure = e;
+        } catch (OutOfMemoryError e) {
+            failure = new HeapExhausted(e);
         }
     }
 
@@ -83,10 +90,19 @@ final class BatchReader implements Closeable {
         if (e instanceof InvalidTokens) {
             return e;
         }
-        return new IOException(
-                files.get(nextToReturn).path() + ": cannot be read (" + e.getMessage()
-                        + "); repair or remove it, then pack again",
-                e);
+        String problem = e instanceof HeapExhausted
+                ? "the Java heap is too small for its documents, which are encoded whole; split the longest ones, or"
+                        + " set a larger heap with STEEL_JVM_FLAGS=-XmxSIZE"
+                : "cannot be read (" + e.getMessage() + "); repair or remove it";
+        return new IOException(files.get(nextToReturn).path() + ": " + problem + ", then pack again", e);
+    }
+
+    private static final class HeapExhausted extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        HeapExhausted(OutOfMemoryError cause) {
+            super(cause);
+        }
     }
 
     @Override
