@@ -2,7 +2,8 @@
 
     python3 bench/encoding_baseline.py gigatoken|tokenizers TOKENIZER CORPUS SHARDS
 
-It prints the seconds that this took, without loading the tokenizer. It fails unless the shards hold the same ids.
+It prints the seconds that this took, after loading the tokenizer and encoding one row. It fails unless the shards hold
+the same ids.
 """
 
 import itertools
@@ -57,6 +58,8 @@ def require_equal_ids(documents: Iterable[Any], shards: Path) -> None:
 def main() -> None:
     library, tokenizer, corpus, shards = sys.argv[1:]
     encode = load(library, Path(tokenizer, "tokenizer.json"))
+    # The first call is start-up: gigatoken imports its array library in it.
+    encode(["One row."])
     batches = []
     cpu, elapsed = time.process_time(), time.perf_counter()
     with open(corpus, "rb") as lines:
