@@ -50,6 +50,12 @@ class GgufFamiliesTest {
             "granite4", "expert_.*|ssm.*|attention.head_count_kv",
             "smollm3", "attention.rope_pattern");
 
+    private static final String GEMMA4 =
+            """
+            {'model_type': 'gemma4_text', 'num_hidden_layers': 10, 'num_kv_shared_layers': %d, 'global_head_dim': 64,
+             'use_double_wide_mlp': true, 'hidden_size_per_layer_input': 3, 'vocab_size_per_layer_input': 8,
+             'rope_scaling': null}""";
+
     private static final GgufVocabulary VOCABULARY = new GgufVocabulary(
             new GgufSegmentation.ByteLevel("qwen2", List.of()), List.of(), 0, false, List.of(), null);
     private static final WeightSource WEIGHTS = (parameter, first, out) -> {
@@ -196,6 +202,28 @@ class GgufFamiliesTest {
 
         assertThat(String.join("\n", architecture(name, change.toString()).notes()))
                 .matches(warning == null ? "" : warning);
+    }
+
+    /** The keys and names are those of llama.cpp's gguf package. {@code LlamaCppSystemTest} runs such a file. */
+    @Test
+    void gemma4HasTheSizesAndInputsOfItsLayers() throws IOException {
+        GgufContents file = export("gemma3", GEMMA4.formatted(4));
+
+        assertThat(file.metadata())
+                .containsEntry("gemma4.attention.key_length", 64)
+                .containsEntry("gemma4.attention.key_length_swa", 32)
+                .containsEntry("gemma4.rope.dimension_count", 64)
+                .containsEntry("gemma4.attention.shared_kv_layers", 4)
+                .containsEntry("gemma4.embedding_length_per_layer_input", 3)
+                .containsEntry("gemma4.final_logit_softcapping", 0f)
+                .containsEntry("gemma4.feed_forward_length", List.of(96, 96, 96, 96, 96, 96, 192, 192, 192, 192));
+        assertThat(file.tensors())
+                .containsKeys("blk.5.attn_k.weight", "blk.9.layer_output_scale.weight", "blk.9.inp_gate.weight")
+                .doesNotContainKey("blk.6.attn_k.weight");
+        assertThat(file.tensors().get("per_layer_token_embd.weight").shape()).hasToString("[6, 30]");
+        assertThat(file.values("rope_freqs.weight")).hasSize(32).startsWith(1, 1, 1, 1, 1, 1, 1, 1, 1e30f);
+        assertThatThrownBy(() -> architecture("gemma3", GEMMA4.formatted(3)))
+                .hasMessageContaining("num_kv_shared_layers");
     }
 
     @Test

@@ -360,6 +360,10 @@ final class RopeConfig {
     private static ObjectNode parameters(RopeSpec rope) {
         ObjectNode settings = JSON.valueToTree(rope.scalingConfig());
         settings.put(TYPE, rope.scaling().key()).put(THETA, rope.theta());
+        if (rope.scaling() == RopeSpec.Scaling.PROPORTIONAL && rope.factor() == 1) {
+            // transformers warns about this key, although it applies it.
+            settings.remove(FACTOR);
+        }
         return rope.rotaryFraction() == 1 ? settings : settings.put(PARTIAL_ROTARY_FACTOR, rope.rotaryFraction());
     }
 

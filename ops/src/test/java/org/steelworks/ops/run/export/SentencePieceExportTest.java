@@ -1,5 +1,7 @@
 package org.steelworks.ops.run.export;
 
+import org.steelworks.core.recipe.ModelConfigReader;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -80,6 +82,25 @@ class SentencePieceExportTest {
         assertThat(tokenizer.vocabulary().segmentation()).hasFieldOrPropertyWithValue("spacePrefix", false);
         assertThat(tokenizer.vocabulary().tokens().get(2).kind()).isEqualTo(GgufVocabulary.Kind.NORMAL);
         assertThat(tokenizer.notes()).isEmpty();
+    }
+
+    /** llama.cpp's converter prints these tokens too, and Ollama's Gemma 4 reads the merges. */
+    @Test
+    void gemma4KeepsTheMergesAndPrintsItsMarkers() throws IOException {
+        Path model = model("{'model': {'vocab': {'<|channel>': 264}}, 'added_tokens': [{'id': 264,"
+                + " 'content': '<|channel>', 'special': true, 'single_word': false, 'lstrip': false, 'rstrip': false,"
+                + " 'normalized': false}]}");
+        ModelConventions conventions = ModelConventions.ofFiles(model, null);
+
+        GgufVocabulary gemma = GgufTokenizer.read(
+                        ModelConfigReader.read("{\"model_type\": \"gemma4_text\", \"vocab_size\": 512}", "config.json"),
+                        conventions)
+                .vocabulary();
+
+        assertThat(gemma.segmentation()).hasFieldOrPropertyWithValue("merges", List.of("a b", "▁ a", "▁ ▁"));
+        assertThat(gemma.tokens().get(264).kind()).isEqualTo(GgufVocabulary.Kind.USER_DEFINED);
+        assertThat(GgufTokenizer.read(ModelImport.readSpec(model), conventions).vocabulary().tokens().get(264).kind())
+                .isEqualTo(GgufVocabulary.Kind.CONTROL);
     }
 
     @Test

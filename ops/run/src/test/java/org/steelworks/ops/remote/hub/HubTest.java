@@ -263,6 +263,23 @@ class HubTest {
         assertThat(weightRangeHeaders()).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            value = {
+                "'gemma4', 'text_config': {'enable_moe_block': true}|sparse experts",
+                "'gemma4', 'text_config': {'attention_k_eq_v': true}|attention_k_eq_v",
+                "'gemma4_vision'|images are not supported",
+                "'gemma4_audio'|audio is not supported"
+            })
+    void namesTheUnsupportedPartBeforeDownloadingWeights(String keys, String part) {
+        files.put("config.json", ("{'model_type': " + keys + "}").replace('\'', '"').getBytes(UTF_8));
+        server.push("main", FIRST_COMMIT, files);
+        assertFetchFails(REPO_ID).hasMessageContaining(part);
+        assertThat(weightRangeHeaders()).isEmpty();
+    }
+
     @Test
     void retriesShortRateLimitsAndReportsLongOnes() throws IOException {
         server.fault = exchange -> LocalHub.sendEmptyResponse(exchange, 429, "Retry-After", "0");
