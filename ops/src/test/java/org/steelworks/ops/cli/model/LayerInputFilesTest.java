@@ -22,9 +22,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.checkpoint.format.SafetensorsHeader;
-import org.steelworks.checkpoint.store.SafetensorsReader;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.checkpoint.store.SafetensorsReader;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
@@ -78,7 +78,11 @@ class LayerInputFilesTest {
         add(prefix + "per_layer_projection_norm.weight", INPUT);
         add(prefix + "norm.weight", 8);
         for (int layer = 0; layer < 6; layer++) {
-            addLayer(prefix + "layers." + layer + ".", layer % 2 == 0 ? 4 : 16, layer < 4 ? 6 : 12, layer < 4 || unusedKeys);
+            addLayer(
+                    prefix + "layers." + layer + ".",
+                    layer % 2 == 0 ? 4 : 16,
+                    layer < 4 ? 6 : 12,
+                    layer < 4 || unusedKeys);
         }
         if (prefix.equals(WRAPPED)) {
             add("model.audio_tower.output_proj.input_max");
@@ -196,7 +200,8 @@ class LayerInputFilesTest {
 
         assertThat(read(out, WEIGHTS))
                 .containsEntry(WRAPPED + JOINED, pieces(mean.get(WRAPPED + JOINED), ROW, INPUT, 0, 3, 5))
-                .containsEntry(WRAPPED + PROJECTION, pieces(mean.get(WRAPPED + PROJECTION), ROW * 8, INPUT * 8, 0, 3, 5))
+                .containsEntry(
+                        WRAPPED + PROJECTION, pieces(mean.get(WRAPPED + PROJECTION), ROW * 8, INPUT * 8, 0, 3, 5))
                 .containsEntry(WRAPPED + "layers.2.layer_scalar", mean.get(WRAPPED + "layers.5.layer_scalar"))
                 .containsEntry(
                         WRAPPED + "layers.2.self_attn.k_proj.weight",

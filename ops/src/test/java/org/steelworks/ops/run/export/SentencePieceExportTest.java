@@ -1,7 +1,5 @@
 package org.steelworks.ops.run.export;
 
-import org.steelworks.core.recipe.ModelConfigReader;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,12 +11,14 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.checkpoint.gguf.GgufVocabulary;
 import org.steelworks.checkpoint.huggingface.ModelImport;
+import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.testkit.TinyModel;
@@ -99,7 +99,11 @@ class SentencePieceExportTest {
 
         assertThat(gemma.segmentation()).hasFieldOrPropertyWithValue("merges", List.of("a b", "▁ a", "▁ ▁"));
         assertThat(gemma.tokens().get(264).kind()).isEqualTo(GgufVocabulary.Kind.USER_DEFINED);
-        assertThat(GgufTokenizer.read(ModelImport.readSpec(model), conventions).vocabulary().tokens().get(264).kind())
+        assertThat(GgufTokenizer.read(ModelImport.readSpec(model), conventions)
+                        .vocabulary()
+                        .tokens()
+                        .get(264)
+                        .kind())
                 .isEqualTo(GgufVocabulary.Kind.CONTROL);
     }
 

@@ -274,7 +274,9 @@ class HubTest {
                 "'gemma4_audio'|audio is not supported"
             })
     void namesTheUnsupportedPartBeforeDownloadingWeights(String keys, String part) {
-        files.put("config.json", ("{'model_type': " + keys + "}").replace('\'', '"').getBytes(UTF_8));
+        files.put(
+                "config.json",
+                ("{'model_type': " + keys + "}").replace('\'', '"').getBytes(UTF_8));
         server.push("main", FIRST_COMMIT, files);
         assertFetchFails(REPO_ID).hasMessageContaining(part);
         assertThat(weightRangeHeaders()).isEmpty();
