@@ -36,19 +36,33 @@ public final class TinyWrapper {
     private TinyWrapper() {}
 
     public static Path write(Path folder) throws IOException {
+        writeRandom(
+                folder,
+                "{\"model_type\": \"qwen3_5\", \"text_config\": " + TEXT + "}",
+                "model.language_model",
+                OTHER_TENSORS);
+        Files.writeString(folder.resolve(PREPROCESSOR), "{\"patch_size\": 2}");
+        return folder;
+    }
+
+    /** Writes a text model of any family without a wrapper. */
+    public static Path writeText(Path folder, String config) throws IOException {
+        return writeRandom(folder, config, "model", List.of());
+    }
+
+    private static Path writeRandom(Path folder, String config, String prefix, List<String> otherTensors)
+            throws IOException {
         Files.createDirectories(folder);
         for (String file : List.of("vocab.json", "merges.txt", "tokenizer_config.json")) {
             Files.copy(TinyModel.tokenizer().resolve(file), folder.resolve(file));
         }
-        Files.writeString(
-                folder.resolve("config.json"), "{\"model_type\": \"qwen3_5\", \"text_config\": " + TEXT + "}");
-        Files.writeString(folder.resolve(PREPROCESSOR), "{\"patch_size\": 2}");
+        Files.writeString(folder.resolve("config.json"), config);
         List<TensorSpec> tensors = new ArrayList<>();
-        OTHER_TENSORS.forEach(name -> tensors.add(new TensorSpec(name, ElementType.F32, Shape.of(3))));
+        otherTensors.forEach(name -> tensors.add(new TensorSpec(name, ElementType.F32, Shape.of(3))));
         ParameterTable.of(ModelImport.readSpec(folder))
                 .parameters()
-                .forEach(each -> tensors.add(new TensorSpec(
-                        each.name().replaceFirst("^model", "model.language_model"), ElementType.F32, each.shape())));
+                .forEach(each -> tensors.add(
+                        new TensorSpec(each.name().replaceFirst("^model", prefix), ElementType.F32, each.shape())));
         SafetensorsHeader header = SafetensorsHeader.sorted(tensors);
         ByteBuffer bytes = ByteBuffer.allocate((int) header.fileBytes()).order(ByteOrder.LITTLE_ENDIAN);
         bytes.put(header.toBytes());

@@ -132,12 +132,21 @@ class CudaRunsSystemTest {
         assertThat(steel("checkpoint", "inspect", alone.run.dir())).contains("nf4", "fused");
     }
 
-    /** A row has several examples of uneven lengths, which the delta rule and attention compute together. */
-    @ParameterizedTest(name = "LoRA rank {0}, {1}")
-    @CsvSource({"4, bf16-mixed", "0, fp32"})
-    void packedExamplesOfTheGeneralBlockMatchTheCpuAndSurviveAKill(int loraRank, String precision) throws IOException {
-        String name = "packed-" + loraRank;
-        TinyWrapper.write(folder.resolve(name));
+    /** A row has several examples of uneven lengths, which each core computes together. Most exceed the window. */
+    @ParameterizedTest(name = "{0}, LoRA rank {1}, {2}")
+    @CsvSource({"qwen3_5_text, 4, bf16-mixed", "gemma3_text, 4, bf16-mixed", "lfm2, 0, fp32"})
+    void packedExamplesOfTheGeneralBlockMatchTheCpuAndSurviveAKill(String family, int loraRank, String precision)
+            throws IOException {
+        String name = "packed-" + family;
+        String layers =
+                switch (family) {
+                    case "gemma3_text" -> "\"sliding_window\": 16, \"sliding_window_pattern\": 2, ";
+                    case "lfm2" -> "\"full_attn_idxs\": [1], \"block_auto_adjust_ff_dim\": false, ";
+                    default -> "";
+                };
+        TinyWrapper.writeText(
+                folder.resolve(name),
+                TinyWrapper.TEXT.replace("qwen3_5_text", family).replace("{", "{" + layers));
         Files.write(
                 folder.resolve(name + ".jsonl"),
                 IntStream.range(0, 100)
