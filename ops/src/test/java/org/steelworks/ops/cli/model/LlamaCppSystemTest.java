@@ -203,6 +203,12 @@ class LlamaCppSystemTest {
                 Arguments.of(GEMMA4_SHARED, "0-11"),
                 Arguments.of(GEMMA4_SHARED, "1,4-6,9,11"),
                 Arguments.of(OLMO3, "2-3,6-7"),
+                Arguments.of(
+                        """
+                        "model_type": "exaone4", "num_hidden_layers": 66, "sliding_window": 8,
+                        "sliding_window_pattern": "LG"\
+                        """,
+                        "2-65"),
                 Arguments.of(QWEN35, "1-3,5-7"),
                 Arguments.of(LFM2, "1-3"));
     }
