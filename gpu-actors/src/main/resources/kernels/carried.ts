@@ -74,7 +74,7 @@ def rows_from_host(self, context: Tensor, ids_BS: Tensor, embeddings: List[Tenso
     return torch.stack(rows, dim=2).to(context.device)
 
 # Returns a layer's own input [B, S, P], from its slice of the context and the tokens' rows of its embedding.
-# `embedding` is the layer's flat vector, or the result of rows_from_host.
+# `embedding` is the layer's flat vector, or the rows of all layers as rows_from_host returns them.
 def layer_input(self, context: Tensor, ids_BS: Tensor, embedding: Tensor, layout: Tensor) -> Tensor:
     P, layer = context.size(3), int(layout[LAYER])
     rows = torch.embedding(embedding.view(-1, P), ids_BS) if embedding.dim() == 1 else embedding.select(2, layer)

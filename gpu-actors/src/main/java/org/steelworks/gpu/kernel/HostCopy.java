@@ -21,6 +21,14 @@ public final class HostCopy {
         return values;
     }
 
+    /** All elements of an int64 tensor, row-major. */
+    public static long[] longs(KernelLibrary library, DeviceTensor tensor) {
+        ByteBuffer bytes = bytes(library, tensor, DType.I64);
+        long[] values = new long[bytes.remaining() / Long.BYTES];
+        bytes.asLongBuffer().get(values);
+        return values;
+    }
+
     /** The one element of an fp64 tensor. */
     public static double scalar(KernelLibrary library, DeviceTensor tensor) {
         return bytes(library, tensor, DType.F64).getDouble(0);

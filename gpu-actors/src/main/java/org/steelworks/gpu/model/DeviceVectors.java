@@ -1,5 +1,6 @@
 package org.steelworks.gpu.model;
 
+import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -49,8 +50,8 @@ public final class DeviceVectors implements AutoCloseable {
     /** The matmul vectors that are stored in 4 bits or streamed, by section. They have no tensor. */
     private final Map<Integer, LayerMatrices> quantized = new HashMap<>();
 
-    /** The layers' own embeddings in their order, if they are in the host's memory and the device has its own. */
-    private final List<DeviceTensor> hostLookups = new ArrayList<>();
+    /** Null if the layers' own embeddings have tensors. */
+    private @Nullable LayerRows layerRows;
 
     /** The buffers that tensors view, apart from {@link #host}. */
     private final List<ByteBuffer> viewed = new ArrayList<>();
@@ -138,9 +139,8 @@ public final class DeviceVectors implements AutoCloseable {
         vectors[vector.ordinal()] = scope.own(library.toDevice(values, deviceOnlyType.apply(vector), vector.length()));
     }
 
-    /** Adds the next layer's own embedding as a view of the values. */
-    void putOnHost(FlatVector vector, ByteBuffer values) {
-        hostLookups.add(scope.own(library.view(values, deviceOnlyType.apply(vector), vector.length())));
+    void put(LayerRows rows) {
+        layerRows = rows;
     }
 
     void put(FlatVector vector, LayerMatrices matrices) {
@@ -321,12 +321,11 @@ public final class DeviceVectors implements AutoCloseable {
         return base.vectors[base.table.vector(section, VectorKind.FP32).ordinal()];
     }
 
-    /** Returns the layers' own embeddings if the device cannot read them, and otherwise none. */
-    List<DeviceTensor> hostLookups() {
-        return base.hostLookups;
+    Optional<LayerRows> layerRows() {
+        return Optional.ofNullable(base.layerRows);
     }
 
-    /** A layer's own embedding, unless it is among the {@link #hostLookups}. */
+    /** A layer's own embedding, unless there are {@link #layerRows}. */
     DeviceTensor lookup(int section) {
         return base.vectors[base.table.vector(section, VectorKind.LOOKUP).ordinal()];
     }

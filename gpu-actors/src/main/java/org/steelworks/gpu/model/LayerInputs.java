@@ -36,10 +36,7 @@ final class LayerInputs {
                                     factors,
                                     layouts.get(0)));
         }
-        if (!weights.hostLookups().isEmpty()) {
-            carried.keepRows(library.kernel("rows_from_host")
-                    .callWithList(weights.hostLookups(), carried.get(CONTEXT_SECTION), carried.ids()));
-        }
+        weights.layerRows().ifPresent(rows -> carried.keepRows(rows.of(carried.get(CONTEXT_SECTION), carried.ids())));
     }
 
     /** Adds the context's share to the gradient of the embedded tokens. */

@@ -1,5 +1,6 @@
 package org.steelworks.gpu.model;
 
+import java.util.ArrayList;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -82,6 +83,7 @@ public final class Nf4Loader {
         DeviceVectors weights = DeviceVectors.frozen(library, table, matrixType);
         try {
             DeviceTensor levels = weights.scope().own(Nf4Levels.table(library, weights.retain(Nf4Levels.memory())));
+            List<DeviceTensor> hostEmbeddings = new ArrayList<>();
             for (Nf4Layout layout : layouts) {
                 LayerAdapters merged = LayerAdapters.read(table, layout.vector(), adapters);
                 SharedReadOnlyBuffer.Filler filler =
@@ -102,11 +104,14 @@ public final class Nf4Loader {
                                     library,
                                     weights));
                 } else if (besideDevice) {
-                    weights.putOnHost(layout.vector(), stored);
+                    hostEmbeddings.add(weights.scope().own(library.view(stored, layout.keptType(), layout.keptElements())));
                 } else {
                     weights.put(layout.vector(), stored);
                 }
                 DeviceProgress.advance();
+            }
+            if (!hostEmbeddings.isEmpty()) {
+                weights.put((context, ids) -> library.kernel("rows_from_host").callWithList(hostEmbeddings, context, ids));
             }
             return weights;
         } catch (IOException | RuntimeException e) {

@@ -1,5 +1,7 @@
 package org.steelworks.gpu.model;
 
+import org.steelworks.gpu.fixture.BlockModels;
+import org.steelworks.core.spec.BlockSpec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.steelworks.gpu.fixture.WholeResults.assertClose;
 
@@ -195,10 +197,27 @@ class Nf4SizesTest {
 
     @Test
     void shouldStreamThreeLayersThroughOneBuffer() {
-        ParameterTable table = ParameterTable.of(model(72, 7400, 3));
+        assertStreams(ParameterTable.of(model(72, 7400, 3)));
+    }
+
+    /** The embeddings of the six layers have 2.4 MB. */
+    @Test
+    void shouldStreamOnlyTheTokensRowsOfTheLayersEmbeddings() {
+        ModelSpec model = BlockModels.CARRIED.spec();
+        ParameterTable table = ParameterTable.of(model.toBuilder()
+                .blocks(model.blocks().toBuilder()
+                        .layerInputs(new BlockSpec.LayerInputs(10, 10_000))
+                        .build())
+                .build());
+
+        assertThat(StreamedWeights.bytes(table)).isLessThan(100_000);
+        assertStreams(table);
+    }
+
+    private static void assertStreams(ParameterTable table) {
         FlatVectors weights = weights(table);
         int[] ids = {3, 18, 0};
-        ByteBuffer logits = AlignedBuffers.allocate(DType.F32, 19L * ids.length);
+        ByteBuffer logits = AlignedBuffers.allocate(DType.F32, (long) table.spec().vocabSize() * ids.length);
 
         OnDevice.run(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32);
