@@ -1,9 +1,9 @@
 package org.steelworks.gpu.model;
 
-import java.util.ArrayList;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.agrona.BufferUtil;
@@ -104,14 +104,16 @@ public final class Nf4Loader {
                                     library,
                                     weights));
                 } else if (besideDevice) {
-                    hostEmbeddings.add(weights.scope().own(library.view(stored, layout.keptType(), layout.keptElements())));
+                    hostEmbeddings.add(
+                            weights.scope().own(library.view(stored, layout.keptType(), layout.keptElements())));
                 } else {
                     weights.put(layout.vector(), stored);
                 }
                 DeviceProgress.advance();
             }
             if (!hostEmbeddings.isEmpty()) {
-                weights.put((context, ids) -> library.kernel("rows_from_host").callWithList(hostEmbeddings, context, ids));
+                weights.put(
+                        (context, ids) -> library.kernel("rows_from_host").callWithList(hostEmbeddings, context, ids));
             }
             return weights;
         } catch (IOException | RuntimeException e) {

@@ -1,18 +1,18 @@
 package org.steelworks.gpu.model;
 
-import org.steelworks.gpu.kernel.HostCopy;
-import org.steelworks.core.model.Parameter;
-import java.util.List;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.List;
 import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.LoraAdapter;
+import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.model.VectorKind;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
+import org.steelworks.gpu.kernel.HostCopy;
 import org.steelworks.gpu.kernel.KernelLibrary;
 
 /**

@@ -1,7 +1,5 @@
 package org.steelworks.gpu.model;
 
-import org.steelworks.gpu.fixture.BlockModels;
-import org.steelworks.core.spec.BlockSpec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.steelworks.gpu.fixture.WholeResults.assertClose;
 
@@ -21,6 +19,7 @@ import org.steelworks.core.model.MergedAdapter;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.model.VectorKind;
+import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
@@ -28,6 +27,7 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.Nf4;
+import org.steelworks.gpu.fixture.BlockModels;
 import org.steelworks.gpu.fixture.BoundModel;
 import org.steelworks.gpu.fixture.Examples;
 import org.steelworks.gpu.fixture.OnDevice;
@@ -217,7 +217,8 @@ class Nf4SizesTest {
     private static void assertStreams(ParameterTable table) {
         FlatVectors weights = weights(table);
         int[] ids = {3, 18, 0};
-        ByteBuffer logits = AlignedBuffers.allocate(DType.F32, (long) table.spec().vocabSize() * ids.length);
+        ByteBuffer logits =
+                AlignedBuffers.allocate(DType.F32, (long) table.spec().vocabSize() * ids.length);
 
         OnDevice.run(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32);

@@ -70,7 +70,8 @@ class CudaGemma4SystemTest {
     @CsvSource({"UNQUANTIZED, BF16_MIXED, FUSED, 0.02", "NF4, BF16_MIXED, FUSED, 0.02", "NF4, FP32, STOCK, 1e-4"})
     void anAdapterFollowsTheLossesOfTheCpu(
             LoraSpec.BaseFormat base, TrainSpec.Precision precision, TrainSpec.Kernels set, double tolerance) {
-        ModelSpec model = adapted(TINY, base);
+        // With unscaled scores, each step of a random model multiplies a rounding error by 30 or more.
+        ModelSpec model = adapted(SelfTestSize.forRandomWeights(TINY), base);
         double[] expected = losses(run(model, precision, TrainSpec.Device.CPU, TrainSpec.Kernels.AUTO));
         double[] actual = losses(run(model, precision, TrainSpec.Device.CUDA, set));
 
