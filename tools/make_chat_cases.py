@@ -9,6 +9,7 @@ Tests of the package data.chat.template expect the same. All templates are our o
 import datetime
 import json
 import sys
+from pathlib import Path
 
 from transformers.utils import chat_template_utils
 
@@ -265,6 +266,42 @@ def layout_case(name, layout):
     return {"name": name, "template": layout["template"], "tokens": layout.get("tokens", []), **texts}
 
 
+FAMILY_TEMPLATES = {"GEMMA4": "channel.jinja", "EXAONE4": "brackets.jinja"}
+FAMILY_CALLS = [
+    {"name": "tide", "arguments": {"port": 'a "b"\n\\{,}', "At": [1.5, None, {"é": True}]}},
+    {"name": "now", "arguments": {}},
+]
+
+
+def family_answers(family, thinking):
+    """Returns each answer of a conversation as the template writes it after its prompt."""
+    template = Path(sys.argv[1]).with_name(FAMILY_TEMPLATES[family]).read_text(encoding="utf-8")
+    calls = [{"id": call["name"], "type": "function", "function": call} for call in FAMILY_CALLS]
+    messages = [
+        THANKS,
+        {"role": "assistant", "content": "", "reasoning_content": "Hm.", "tool_calls": calls},
+        *({"role": "tool", "tool_call_id": call["id"], "content": "Six."} for call in calls),
+        {"role": "assistant", "content": "At six.", "reasoning_content": "So."},
+        THANKS,
+        {"role": "assistant", "content": "Bye.", "reasoning_content": "Done."},
+    ]
+    values = {"tools": TOOLS, "enable_thinking": thinking, "skip_think": False}
+    for index in (1, 4, 6):
+        answer = messages[index] if thinking else {**messages[index], "reasoning_content": ""}
+        prompt = render(template, {**values, "messages": messages[:index], "add_generation_prompt": True})["text"]
+        whole = render(template, {**values, "messages": [*messages[:index], answer]})["text"]
+        if not whole.startswith(prompt):
+            raise ValueError(f"{family}: answer {index} does not continue its prompt")
+        yield {
+            "name": f"{family}, message {index}, thinking {thinking}",
+            "family": family,
+            "thinking": thinking,
+            "messages": messages[: index + 1],
+            "prompt": prompt,
+            "answer": whole[len(prompt) :].rstrip(),
+        }
+
+
 def render(template, values):
     try:
         return {"text": chat_template_utils._compile_jinja_template(template).render(**values)}
@@ -282,6 +319,9 @@ def main():
         "tools": TOOLS,
         "calls": CALLS,
         "layouts": [layout_case(name, layout) for name, layout in LAYOUTS.items()],
+        "family_answers": [
+            answer for family in FAMILY_TEMPLATES for mode in (False, True) for answer in family_answers(family, mode)
+        ],
         "chats": [
             {
                 "name": name,

@@ -36,6 +36,7 @@ class Family:
     special: list[str] = field(default_factory=list)
     ordinary: list[str] = field(default_factory=list)
     end: str = IM_END
+    call_end: str | None = None
     calls_per_turn: int = 2
     reasons: bool = False
     rewrites: tuple[str, ...] = ()
@@ -77,6 +78,18 @@ TURNS = (
 PYTHON_CALL = (
     "{{ c.function.name }}({% for k, v in c.function.arguments | items %}{{ k }}={{ v | tojson }}{% endfor %})"
 )
+TEMPLATES = Path(__file__).parents[1] / "data-actors/text/src/test/resources/chat"
+THINKING = "{% set enable_thinking = true %}"
+CHANNEL = (TEMPLATES / "channel.jinja").read_text(encoding="utf-8")
+CHANNEL_TOKENS = [
+    *(
+        tag
+        for name in ("turn", "channel", "tool", "tool_call", "tool_response")
+        for tag in (f"<|{name}>", f"<{name}|>")
+    ),
+    "<|think|>",
+    '<|"|>',
+]
 
 FAMILIES = [
     Family("JSON in tags, as Qwen2.5 and Granite", chat_ml(JSON_CALLS), ordinary=TAGS),
@@ -142,6 +155,25 @@ FAMILIES = [
         ),
         ordinary=["<calls>", "</calls>"],
     ),
+    Family(
+        "results in the model's turn, as Gemma 4", CHANNEL, CHANNEL_TOKENS, end="<turn|>", call_end="<|tool_response>"
+    ),
+    Family(
+        "a channel that results reopen, as a thinking Gemma 4",
+        THINKING + CHANNEL,
+        CHANNEL_TOKENS,
+        end="<turn|>",
+        call_end="<|tool_response>",
+        reasons=True,
+        rewrites=("game",),
+    ),
+    Family(
+        "a closed block before every answer, as EXAONE 4",
+        (TEMPLATES / "brackets.jinja").read_text(encoding="utf-8"),
+        ["[|system|]", "[|user|]", "[|assistant|]", "[|tool|]", "[|endofturn|]"],
+        ["<think>", "</think>", "<tool_call>", "</tool_call>", "<tool_result>", "</tool_result>"],
+        end="[|endofturn|]",
+    ),
 ]
 
 
@@ -200,6 +232,7 @@ def episode(family: Family, tokenizer: Any, has_tools: bool) -> Json:
 
     messages: list[Json] = [START[0], {"role": "user", "content": f"{START[1]['content']}\n\n{OBSERVATION}"}]
     prompt = encode(render(messages, True))
+    end = family.call_end if has_tools and family.call_end else family.end
     turns = []
     for turn in range(2):
         answer, replies = exchange(family, turn, has_tools)
@@ -208,7 +241,7 @@ def episode(family: Family, tokenizer: Any, has_tools: bool) -> Json:
         messages += [answer, *replies]
         whole = render(messages, True)
         reply_start = whole.index(replies[0]["content"][:6])
-        ids = encode(whole[whole.rindex(family.end, 0, reply_start) :])[1:]
+        ids = encode(whole[whole.rindex(end, 0, reply_start) :])[1:]
         if has_tools and trl_ids(tokenizer, replies) not in (None, ids):
             raise ValueError(f"{family.name}: TRL has other ids")
         turns.append(

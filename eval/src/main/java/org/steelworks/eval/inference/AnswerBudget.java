@@ -15,6 +15,7 @@ public final class AnswerBudget implements Generator.TokenListener {
     private final ReasoningTags modelTags;
     private final int maxReasoningTokens;
     private final int maxAnswerTokens;
+    private final boolean startsInReasoning;
     private boolean reasoningStarted;
     private boolean reasoningEnded;
     private int usedTokens;
@@ -23,6 +24,7 @@ public final class AnswerBudget implements Generator.TokenListener {
     public AnswerBudget(Tokenizer tokenizer, boolean startsInReasoning, int maxReasoningTokens, int maxAnswerTokens) {
         this.stream = new TextStream(tokenizer, text::append);
         this.modelTags = tokenizer.reasoningTags();
+        this.startsInReasoning = startsInReasoning;
         this.reasoningStarted = startsInReasoning;
         this.maxReasoningTokens = maxReasoningTokens;
         this.maxAnswerTokens = maxAnswerTokens;
@@ -32,7 +34,7 @@ public final class AnswerBudget implements Generator.TokenListener {
     public boolean onToken(Completion.Token token) {
         int oldLength = text.length();
         stream.onToken(token);
-        ReasoningTags tags = modelTags.in(text.toString());
+        ReasoningTags tags = modelTags.in(text.toString(), startsInReasoning);
         int searchStart = oldLength - tags.close().length();
         usedTokens++;
         reasoningStarted = reasoningStarted || tags.areAtStartOf(text.toString());

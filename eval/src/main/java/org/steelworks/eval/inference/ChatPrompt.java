@@ -172,6 +172,11 @@ public final class ChatPrompt {
         return endToken;
     }
 
+    /** The token that ends an answer with calls, if that is not the {@link #endToken}. */
+    public OptionalInt callEndToken() {
+        return renderer.callEndToken().isEmpty() ? OptionalInt.empty() : endToken(tokenizer, renderer.callEndToken());
+    }
+
     /** The model's tool call formats, or empty if the template's format cannot be parsed. */
     public List<CallFormat> toolCallFormats() {
         return renderer.toolSupport().formats();

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.Thinking;
@@ -142,6 +143,18 @@ public final class ModelConventions {
         }
     }
 
+    /** The tokens that the chat format writes after an answer and after calls. */
+    private List<Integer> formatEnds(Tokenizer opened) throws IOException {
+        try {
+            ChatPrompt chat = chat(opened);
+            return IntStream.concat(chat.endToken().stream(), chat.callEndToken().stream())
+                    .boxed()
+                    .toList();
+        } catch (InvalidTokenizer cannotChat) {
+            return List.of();
+        }
+    }
+
     /** The BOS token: the one that prompts begin with, or else the one that the tokenizer names. */
     public OptionalInt bos(Tokenizer opened) throws IOException {
         int[] prefix = opened.promptPrefix();
@@ -162,19 +175,19 @@ public final class ModelConventions {
 
     /**
      * The tokens with which the model ends an answer, most important first: the end token of its shards, the
-     * tokenizer's, the {@link #endOfTurn} and the listed ones. As in transformers, a list in the generation settings
+     * tokenizer's, the {@link #endOfTurn}, the end of calls and the listed ones. As in transformers, a list in the generation settings
      * replaces that of {@code config.json}.
      */
     public Set<Integer> endTokens(Tokenizer opened) throws IOException {
         List<Integer> listed = InferenceDefaults.eosTokenIds(settings.generation.orElse(null));
-        return endTokens(opened, endOfTurn(opened), listed.isEmpty() ? listedEnds(specFor(opened)) : listed);
+        return endTokens(opened, formatEnds(opened), listed.isEmpty() ? listedEnds(specFor(opened)) : listed);
     }
 
-    private Set<Integer> endTokens(Tokenizer opened, OptionalInt endOfTurn, Collection<Integer> listed) {
+    private Set<Integer> endTokens(Tokenizer opened, List<Integer> formatEnds, Collection<Integer> listed) {
         Set<Integer> ids = new LinkedHashSet<>();
         settings.spec.filter(ModelSpec::hasRecordedIds).ifPresent(spec -> ids.add(spec.eosId()));
         opened.specialTokens().eos().ifPresent(ids::add);
-        endOfTurn.ifPresent(ids::add);
+        ids.addAll(formatEnds);
         ids.addAll(listed);
         ids.removeIf(id ->
                 id < 0 || settings.spec.filter(spec -> id >= spec.vocabSize()).isPresent());
@@ -183,7 +196,7 @@ public final class ModelConventions {
 
     /** The tokens at which inference stops an answer: the {@link #endTokens}, all {@link #listedEnds} and padding. */
     public Set<Integer> chatStops(Tokenizer opened) throws IOException {
-        return stops(opened, endOfTurn(opened));
+        return stops(opened, formatEnds(opened));
     }
 
     /**
@@ -191,11 +204,11 @@ public final class ModelConventions {
      * lists it.
      */
     public Set<Integer> textStops(Tokenizer opened) throws IOException {
-        return stops(opened, isFineTuned() ? endOfTurn(opened) : OptionalInt.empty());
+        return stops(opened, isFineTuned() ? formatEnds(opened) : List.of());
     }
 
-    private Set<Integer> stops(Tokenizer opened, OptionalInt endOfTurn) throws IOException {
-        Set<Integer> ids = endTokens(opened, endOfTurn, listedEnds(specFor(opened)));
+    private Set<Integer> stops(Tokenizer opened, List<Integer> formatEnds) throws IOException {
+        Set<Integer> ids = endTokens(opened, formatEnds, listedEnds(specFor(opened)));
         opened.specialTokens().pad().ifPresent(ids::add);
         return ids;
     }
@@ -253,8 +266,8 @@ public final class ModelConventions {
     public ModelConventions withTemplate(ChatTemplateText template, Tokenizer opened) throws IOException {
         ModelConventions changed =
                 new ModelConventions(tokenizer, new Format(Optional.of(template), isFineTuned(), classes()), settings);
-        OptionalInt trained = isFineTuned() ? endOfTurn(opened) : OptionalInt.empty();
-        return trained.isEmpty() ? changed : changed.withEndTokens(List.of(trained.getAsInt()), opened);
+        List<Integer> trained = isFineTuned() ? formatEnds(opened) : List.of();
+        return trained.isEmpty() ? changed : changed.withEndTokens(trained, opened);
     }
 
     /** Returns these conventions with the thinking mode of {@code --thinking}. */
@@ -326,8 +339,14 @@ public final class ModelConventions {
         }
         ChatTemplateText template = template().orElseThrow();
         try (Tokenizer opened = Tokenizer.open(tokenizer.get())) {
-            int end = chat(opened)
-                    .endToken()
+            ChatPrompt chat = chat(opened);
+            if (chat.callEndToken().isPresent()) {
+                generation = withEndTokens(formatEnds(opened), Set.of(), specFor(opened))
+                        .settings
+                        .generation
+                        .orElseThrow();
+            }
+            int end = chat.endToken()
                     .orElseThrow(() -> new IOException(opened + " lacks the token that ends an answer in "
                             + template.where() + ": give the tokenizer that the model was trained with"));
             String text = opened.decode(new int[] {end}, false);

@@ -6,7 +6,6 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Generator;
-import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Streams the text of an answer during generation. Omits its end token, and special tokens except the reasoning tags. */
@@ -51,8 +50,7 @@ final class TextStream implements Generator.TokenListener {
     }
 
     private static List<String> tags(Tokenizer tokenizer) {
-        ReasoningTags tags = tokenizer.reasoningTags();
-        return List.of(tags.open(), tags.close());
+        return tokenizer.reasoningTags().tokens();
     }
 
     private void add(int id) {

@@ -214,10 +214,11 @@ final class ChatAnswers {
 
     /** The response without its reasoning. */
     static String answer(ObjectNode line) {
+        ReasoningTags tags = ReasoningTags.valueOf(line.path(REASONING_TAGS).asText(ReasoningTags.ANGLE.name()));
         return FinalAnswer.of(
                 FinalAnswer.withOpeningTag(
-                        response(line), line.path(STARTS_IN_REASONING).asBoolean()),
-                ReasoningTags.valueOf(line.path(REASONING_TAGS).asText(ReasoningTags.ANGLE.name())));
+                        response(line), line.path(STARTS_IN_REASONING).asBoolean(), tags),
+                tags);
     }
 
     static TaskScore score(String name, String alias, List<ObjectNode> lines, long available, int fewShot) {

@@ -9,7 +9,6 @@ import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import org.steelworks.data.finetune.row.ExampleReader;
 import org.steelworks.text.chat.ChatMessage;
-import org.steelworks.text.chat.Reasoning;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -138,8 +137,9 @@ record ConversationTruncator(Tokenizer tokenizer, int maxTokens, ToIntFunction<L
     }
 
     private TokenizedMessage text(ChatMessage message) {
-        int reasoningEnd = ExampleReader.isAnswer(message) ? message.content().lastIndexOf(Reasoning.CLOSE) : -1;
-        int reasoningChars = reasoningEnd < 0 ? 0 : reasoningEnd + Reasoning.CLOSE.length();
+        String close = tokenizer.reasoningTags().in(message.content()).close();
+        int reasoningEnd = ExampleReader.isAnswer(message) ? message.content().lastIndexOf(close) : -1;
+        int reasoningChars = reasoningEnd < 0 ? 0 : reasoningEnd + close.length();
         return new TokenizedMessage(
                 message, reasoningChars, tokenizer.encode(message.content().substring(reasoningChars)));
     }

@@ -98,12 +98,12 @@ public final class ThinkingRule {
         }
     }
 
-    /** Whether the prompt ends with a closed reasoning block, after which no reasoning can be learnt. */
+    /** Whether no reasoning is learnt, because the prompt ends with a closed block or lacks the token that asks for it. */
     public static boolean closesReasoning(ChatTemplateText template) {
-        String end = ModelTemplate.of(template.text(), template.tokens())
-                .generationPrompt()
-                .stripTrailing();
-        return Stream.of(ReasoningTags.values()).anyMatch(tags -> end.endsWith(tags.close()));
+        ModelTemplate parsed = ModelTemplate.of(template.text(), template.tokens());
+        String end = parsed.generationPrompt().stripTrailing();
+        return Stream.of(ReasoningTags.values()).anyMatch(tags -> end.endsWith(tags.close()))
+                || parsed.withholdsThinkToken(Map.of());
     }
 
     /** Says why a template omits an example's reasoning, and what to do. */

@@ -12,6 +12,7 @@ import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 import org.steelworks.text.chat.NormalizedKeys;
 import org.steelworks.text.chat.Reasoning;
+import org.steelworks.text.chat.ReasoningTags;
 
 /**
  * Wraps a dataset row or a JSON value inside it, and tracks how each field is used. Only {@link #use} marks a value as
@@ -266,9 +267,10 @@ public final class RowValue {
 
     /** Reports a message's inline reasoning as unused if the chat template rendered the message without it. */
     private void collectInlineReasoning(BiPredicate<Use, String> isRendered, Map<FieldUse, FieldUse> fieldUses) {
-        String reasoning = expectedText != null && expectedText.contains(Reasoning.CLOSE)
-                ? Reasoning.split(expectedText, true).text()
-                : "";
+        String text = expectedText == null ? "" : expectedText;
+        ReasoningTags tags = ReasoningTags.CHANNEL.in(text);
+        String reasoning =
+                text.contains(tags.close()) ? Reasoning.split(text, true, tags).text() : "";
         if (!reasoning.isEmpty() && !isRendered.test(Use.REASONING, reasoning)) {
             String field = path(false) + " (its reasoning)";
             fieldUses.putIfAbsent(

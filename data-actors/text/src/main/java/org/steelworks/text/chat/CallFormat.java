@@ -25,7 +25,9 @@ public record CallFormat(
         /** Keyword arguments in parentheses. */
         PYTHON('('),
         /** The bracket that ends {@code <function=name>}, the {@code <parameter=name>} elements, and {@code </function>}. */
-        XML('>');
+        XML('>'),
+        /** An object with bare keys, and with strings between quote tokens. See {@link GemmaArguments}. */
+        GEMMA('{');
 
         final char firstCharacter;
 
@@ -40,6 +42,12 @@ public record CallFormat(
     /** Llama 3 may write this token before a call, although its template does not. */
     static final String PYTHON_TAG = "<|python_tag|>";
 
+    /** Gemma 4 ends its calls with this token, which also opens the first result. */
+    static final String RESULT_TAG = "<|tool_response>";
+
+    /** Closes a result that {@link #RESULT_TAG} has opened. */
+    public static final String RESULT_END = "<tool_response|>";
+
     /** A dummy tool call that is rendered through a chat template to discover the template's call syntax. */
     static final ToolCall PROBE = new ToolCall(
             "probe_name", JsonNodeFactory.instance.objectNode().put("probe_key", "probe_value"), ID_PLACEHOLDER);
@@ -52,7 +60,10 @@ public record CallFormat(
     private static final Map<Arguments, Pattern> NAME_FIRST_PATTERNS = Map.of(
             Arguments.JSON, nameThen(PROBE_ARGUMENTS.pattern()),
             Arguments.PYTHON, nameThen("\\(probe_key=[\"']probe_value[\"']\\)"),
-            Arguments.XML, nameThen(">\\s*<parameter=probe_key>\\s*probe_value\\s*</parameter>\\s*</function>"));
+            Arguments.XML, nameThen(">\\s*<parameter=probe_key>\\s*probe_value\\s*</parameter>\\s*</function>"),
+            Arguments.GEMMA,
+                    nameThen(Pattern.quote(
+                            "{probe_key:" + GemmaArguments.QUOTE + "probe_value" + GemmaArguments.QUOTE + "}")));
     private static final Pattern LABELLED_ID =
             Pattern.compile("(?:,\\s*\"id\"\\s*:\\s*\"" + ID_PLACEHOLDER + "\")|\\[CALL_ID]" + ID_PLACEHOLDER);
 
@@ -118,7 +129,8 @@ public record CallFormat(
 
     /** All fixed text of the format. */
     public String text() {
-        return String.join("\n", beforeName, beforeArguments, afterArguments, between);
+        return String.join("\n", beforeName, beforeArguments, afterArguments, between)
+                + (arguments == Arguments.GEMMA ? "\n" + GemmaArguments.QUOTE : "");
     }
 
     /** The text before the first call's JSON object or plain name; empty if the object starts the answer. */

@@ -12,8 +12,8 @@ import org.steelworks.text.chat.ParsedAnswer.Call;
  * treated as text if it is malformed, incomplete, inside reasoning tags or names an unknown function, unless the
  * options allow that. Whitespace next to a call is dropped.
  *
- * <p>An XML call may lack its outer opening tag. An XML call or a JSON object may lack its closing tag at the end of a
- * complete answer, and an XML call also before another call.
+ * <p>An XML call may lack its outer opening tag. An XML call, a JSON object or a Gemma 4 call may lack its closing tag
+ * at the end of a complete answer, and an XML call also before another call.
  */
 public final class CallScanner {
     /** Receives the parts of an answer in order. */
@@ -62,6 +62,7 @@ public final class CallScanner {
     private int objectEnd;
     private PythonArguments pythonArguments;
     private XmlArguments xmlArguments;
+    private GemmaArguments gemmaArguments;
     /** Whether the buffer starts without a call's outer opening tag. */
     private boolean isUntagged;
 
@@ -215,6 +216,8 @@ public final class CallScanner {
         pythonArguments = new PythonArguments();
         pythonArguments.accept(buffer.charAt(objectStart));
         xmlArguments = new XmlArguments(buffer);
+        gemmaArguments = new GemmaArguments();
+        gemmaArguments.accept(buffer.charAt(objectStart));
         state = State.OBJECT;
     }
 
@@ -230,6 +233,8 @@ public final class CallScanner {
             objectEnd = buffer.length();
             state = State.TERMINATOR;
             findEnd();
+        } else if (!gemmaArguments.arePossible()) {
+            emitPrefixAsText(objectStart + 1);
         }
     }
 
@@ -243,6 +248,10 @@ public final class CallScanner {
             case JSON -> endsJson(next);
             case PYTHON -> pythonArguments.accept(next);
             case XML -> xmlArguments.areComplete();
+            case GEMMA -> {
+                gemmaArguments.accept(next);
+                yield gemmaArguments.areComplete();
+            }
         };
     }
 

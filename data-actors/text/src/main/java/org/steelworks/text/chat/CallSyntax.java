@@ -91,7 +91,7 @@ final class CallSyntax {
         untaggedCallStart = hasOuterTags ? Pattern.compile(function + head) : NOTHING;
         chainedCallStart = hasOuterTags ? Pattern.compile("(?:" + function + "|" + opening + ")" + head) : NOTHING;
         untaggedTerminator = terminatorLength > 0 ? terminator : closingPattern;
-        mayEndWithTurn = isXml || isObject;
+        mayEndWithTurn = isXml || isObject || arguments == CallFormat.Arguments.GEMMA;
     }
 
     private static String lenientPattern(String part) {
@@ -115,6 +115,7 @@ final class CallSyntax {
                 switch (arguments) {
                     case JSON -> parseJson(name, text);
                     case PYTHON -> PythonArguments.parse(text).map(values -> new Call(name, ToolText.json(values)));
+                    case GEMMA -> GemmaArguments.toJson(text).flatMap(json -> parseTranslated(name, json));
                     case XML ->
                         XmlArguments.parse(
                                         text,
@@ -137,6 +138,16 @@ final class CallSyntax {
                     ? Optional.of(new Call(call.name(), withUniqueKeys(call.arguments())))
                     : Optional.empty();
         } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static Optional<Call> parseTranslated(String name, String json) {
+        try {
+            return isJsonObject(json)
+                    ? Optional.of(new Call(name, ToolText.json(EXACT_NUMBERS.readTree(json))))
+                    : Optional.empty();
+        } catch (IOException | NumberFormatException e) {
             return Optional.empty();
         }
     }

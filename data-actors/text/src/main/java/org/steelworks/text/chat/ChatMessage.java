@@ -65,11 +65,16 @@ public record ChatMessage(
 
     /** The same message, in which a closed reasoning block at the start of an answer has become its reasoning. */
     ChatMessage withSeparateReasoning(ReasoningTags modelTags) {
-        ReasoningTags tags = modelTags.in(content);
-        if (!role.equals("assistant") || !tags.areAtStartOf(content) || !content.contains(tags.close())) {
+        // The output lacks the opening tag if the prompt had it.
+        boolean isOpened = modelTags == ReasoningTags.CHANNEL
+                && reasoning.isEmpty()
+                && content.contains(modelTags.close())
+                && !content.contains(modelTags.tokens().get(0));
+        ReasoningTags tags = modelTags.in(content, isOpened);
+        if (!role.equals("assistant") || !(isOpened || tags.areAtStartOf(content)) || !content.contains(tags.close())) {
             return this;
         }
-        Reasoning parts = Reasoning.split(content, false, tags);
+        Reasoning parts = Reasoning.split(content, isOpened, tags);
         return withReasoning(parts.text()).withContent(parts.answer());
     }
 

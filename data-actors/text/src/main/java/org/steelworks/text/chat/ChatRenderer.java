@@ -18,6 +18,7 @@ public final class ChatRenderer {
     private final Optional<ChatTemplate> chatMl;
     private final SpecialTokenMatcher tokens;
     private final String endToken;
+    private final String callEndToken;
 
     /**
      * The end-of-turn text that the template omits after the last message. Qwen1.5's first template only writes it
@@ -43,6 +44,8 @@ public final class ChatRenderer {
                         ? ChatTemplate.END + "\n"
                         : "");
         this.endToken = tokens.leadingSpecialToken(afterAnswer + missingTurnEnd);
+        this.callEndToken =
+                toolSupport.endsCallsWithResultTag() ? tokens.leadingSpecialToken(CallFormat.RESULT_TAG) : "";
     }
 
     public ModelTemplate template() {
@@ -54,9 +57,7 @@ public final class ChatRenderer {
     }
 
     public ReasoningTags reasoningTags() {
-        return template.layout().thoughts() == MessageLayout.Thoughts.SQUARE_TAGS
-                ? ReasoningTags.SQUARE
-                : ReasoningTags.ANGLE;
+        return template.layout().thoughts().tags;
     }
 
     public SpecialTokenMatcher tokens() {
@@ -69,11 +70,19 @@ public final class ChatRenderer {
     }
 
     /**
+     * The special token that ends an answer with calls, if the model's turn continues after their results. It also opens
+     * the first result. Empty for a template in which calls end the turn.
+     */
+    public String callEndToken() {
+        return callEndToken;
+    }
+
+    /**
      * Rewrites a request into a form that the template can render (see {@link ToolSupport#adapt}). For plain ChatML,
      * tool definitions are appended to the system message.
      */
     public ChatRequest adapt(ChatRequest request) {
-        if (reasoningTags() == ReasoningTags.SQUARE) {
+        if (reasoningTags() != ReasoningTags.ANGLE) {
             List<ChatMessage> messages = request.messages().stream()
                     .map(message -> message.withSeparateReasoning(reasoningTags()))
                     .toList();

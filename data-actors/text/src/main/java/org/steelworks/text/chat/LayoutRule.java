@@ -22,25 +22,39 @@ final class LayoutRule {
         Tools tools = first(List.of(Tools.values()), place -> probe.apply(
                         new MessageLayout(place, standard.calls(), standard.resultRole(), standard.thoughts()))
                 .rendersTools());
-        Calls calls = first(List.of(Calls.values()), place -> {
-            if (!place.open.isEmpty() && !addedTokens.containsAll(List.of(place.open, place.close))) {
-                return false;
-            }
-            ToolProbe candidate =
-                    probe.apply(new MessageLayout(tools, place, standard.resultRole(), standard.thoughts()));
-            return candidate.renders(CallFormat.PROBE)
-                    || candidate.renders(ToolSupport.withStringArguments(CallFormat.PROBE));
-        });
+        boolean movesText = addedTokens.containsAll(List.of(Calls.AFTER_TEXT.open, Calls.AFTER_TEXT.close))
+                && probe.apply(new MessageLayout(tools, standard.calls(), standard.resultRole(), standard.thoughts()))
+                        .rendersTextAfterResult(Calls.AFTER_TEXT.open);
+        Calls calls = movesText
+                ? Calls.AFTER_TEXT
+                : first(List.of(Calls.values()), place -> {
+                    if (!place.open.isEmpty() && !addedTokens.containsAll(List.of(place.open, place.close))) {
+                        return false;
+                    }
+                    ToolProbe candidate =
+                            probe.apply(new MessageLayout(tools, place, standard.resultRole(), standard.thoughts()));
+                    return candidate.renders(CallFormat.PROBE)
+                            || candidate.renders(ToolSupport.withStringArguments(CallFormat.PROBE));
+                });
         String resultRole = calls != Calls.FUNCTION_CALLS
                 ? standard.resultRole()
                 : first(List.of(standard.resultRole(), "environment"), role -> probe.apply(
                                 new MessageLayout(tools, calls, role, standard.thoughts()))
                         .rendersResult(List.of(CallFormat.PROBE), "", ""));
-        Thoughts thoughts = ReasoningTags.of(addedTokens::contains) == ReasoningTags.SQUARE
-                ? Thoughts.SQUARE_TAGS
-                : first(List.of(Thoughts.REASONING_CONTENT, Thoughts.THINKING), place -> probe.apply(
-                                new MessageLayout(tools, calls, resultRole, place))
-                        .rendersReasoning());
+        Thoughts thoughts =
+                switch (ReasoningTags.of(addedTokens::contains)) {
+                    case ANGLE ->
+                        first(List.of(Thoughts.REASONING_CONTENT, Thoughts.THINKING), place -> probe.apply(
+                                        new MessageLayout(tools, calls, resultRole, place))
+                                .rendersReasoning());
+                    case SQUARE -> Thoughts.SQUARE_TAGS;
+                    // Gemma 4's templates remove a block from the content, and most of them omit the field at times.
+                    case CHANNEL ->
+                        probe.apply(new MessageLayout(tools, calls, resultRole, Thoughts.CHANNEL_TAGS))
+                                        .rendersReasoning()
+                                ? Thoughts.CHANNEL_TAGS
+                                : Thoughts.CHANNEL_FIELD;
+                };
         return new MessageLayout(tools, calls, resultRole, thoughts);
     }
 

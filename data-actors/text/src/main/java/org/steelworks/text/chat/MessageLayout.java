@@ -36,7 +36,12 @@ public record MessageLayout(Tools tools, Calls calls, String resultRole, Thought
         /** A list of Python calls after the content, as for LFM2. */
         PYTHON_LIST("<|tool_call_start|>", "<|tool_call_end|>"),
         /** A list of JSON objects after the content, as for Phi-4-mini. */
-        JSON_LIST("<|tool_call|>", "<|/tool_call|>");
+        JSON_LIST("<|tool_call|>", "<|/tool_call|>"),
+        /**
+         * In {@code tool_calls}, with the answer's text moved before them. Gemma 4's template writes that text after the
+         * results and then ends the turn, which leaves a prompt that no answer can continue.
+         */
+        AFTER_TEXT("<|tool_call>", "<tool_call|>");
 
         final String open;
         final String close;
@@ -49,11 +54,21 @@ public record MessageLayout(Tools tools, Calls calls, String resultRole, Thought
 
     /** The place of an answer's reasoning. */
     public enum Thoughts {
-        REASONING_CONTENT,
+        REASONING_CONTENT(ReasoningTags.ANGLE),
         /** In the message's {@code thinking}, as for LFM2.5. */
-        THINKING,
+        THINKING(ReasoningTags.ANGLE),
         /** Before the content, in {@link ReasoningTags#SQUARE}. */
-        SQUARE_TAGS
+        SQUARE_TAGS(ReasoningTags.SQUARE),
+        /** In {@code reasoning_content}, for a template that knows {@link ReasoningTags#CHANNEL}. */
+        CHANNEL_FIELD(ReasoningTags.CHANNEL),
+        /** Before the content, in {@link ReasoningTags#CHANNEL}. */
+        CHANNEL_TAGS(ReasoningTags.CHANNEL);
+
+        final ReasoningTags tags;
+
+        Thoughts(ReasoningTags tags) {
+            this.tags = tags;
+        }
     }
 
     /** Returns the value of the template's variable {@code messages}. */
@@ -88,15 +103,19 @@ public record MessageLayout(Tools tools, Calls calls, String resultRole, Thought
         if (message.role().equals("tool")) {
             fields.put("role", resultRole);
         }
-        if (thoughts != Thoughts.REASONING_CONTENT && fields.remove("reasoning_content") instanceof MarkedText text) {
+        if (movesText(message, index)) {
+            fields.put("content", MarkedText.of(""));
+        }
+        if (thoughts != Thoughts.REASONING_CONTENT
+                && thoughts != Thoughts.CHANNEL_FIELD
+                && fields.remove("reasoning_content") instanceof MarkedText text) {
             if (thoughts == Thoughts.THINKING) {
                 fields.put("thinking", text);
             } else {
-                MarkedText block = between(ReasoningTags.SQUARE.open(), text, ReasoningTags.SQUARE.close());
-                fields.put("content", block.plus((MarkedText) fields.get("content")));
+                fields.put("content", thoughts.tags.around(text).plus((MarkedText) fields.get("content")));
             }
         }
-        if (calls != Calls.TOOL_CALLS && fields.remove("tool_calls") != null) {
+        if (calls != Calls.TOOL_CALLS && calls != Calls.AFTER_TEXT && fields.remove("tool_calls") != null) {
             MarkedText text = MarkedText.of(callsText(message.calls()), MessagePart.CALLS.mark(index));
             if (calls == Calls.FUNCTION_CALLS) {
                 fields.put("function_calls", text);
@@ -106,6 +125,33 @@ public record MessageLayout(Tools tools, Calls calls, String resultRole, Thought
             }
         }
         return fields;
+    }
+
+    /** The marks of a function's name show where its call begins. */
+    private boolean movesText(ChatMessage message, int index) {
+        return calls == Calls.AFTER_TEXT
+                && index < MessagePart.MAX_MESSAGES
+                && !message.content().isBlank()
+                && !message.calls().isEmpty()
+                && !message.calls().get(0).name().isEmpty();
+    }
+
+    /** Completes the rendering of {@link #messages} with the texts that the template did not get. */
+    MarkedText withMovedTexts(MarkedText rendered, ChatRequest request) {
+        List<MarkedText> pieces = new ArrayList<>();
+        int from = 0;
+        for (int index = 0; index < request.messages().size(); index++) {
+            ChatMessage message = request.messages().get(index);
+            int name = movesText(message, index) ? rendered.marks().indexOf(MessagePart.CALLS.mark(index), from) : -1;
+            int call = rendered.toString().lastIndexOf(calls.open, name);
+            if (name >= 0 && call >= from) {
+                pieces.add(rendered.substring(from, call));
+                pieces.add(MessagePart.content(
+                        message.withContent(message.content().strip()), index));
+                from = call;
+            }
+        }
+        return pieces.isEmpty() ? rendered : MarkedText.concat(pieces).plus(rendered.from(from));
     }
 
     private static MarkedText between(String open, MarkedText text, String close) {

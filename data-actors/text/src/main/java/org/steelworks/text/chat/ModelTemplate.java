@@ -1,6 +1,7 @@
 package org.steelworks.text.chat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.BooleanNode;
 import java.time.LocalDateTime;
 import java.util.HashMap;
 import java.util.List;
@@ -20,6 +21,7 @@ public record ModelTemplate(JinjaTemplate program, Map<String, String> tokens, M
     /** The fixed date for probes and training, so that samples do not depend on the current day. */
     public static final LocalDateTime FIXED_DATE = LocalDateTime.of(2000, 1, 1, 0, 0);
 
+    private static final String THINK_TOKEN = "<|think|>";
     private static final ChatMessage USER = new ChatMessage("user", "One?");
     private static final ChatMessage ASSISTANT = new ChatMessage("assistant", "Two.");
 
@@ -72,7 +74,7 @@ public record ModelTemplate(JinjaTemplate program, Map<String, String> tokens, M
         values.put("add_generation_prompt", addGenerationPrompt);
         values.put("tools", TemplateValues.json(request.tools(), MessagePart.TOOLS));
         values.put("documents", null);
-        return program.render(values, now);
+        return layout.withMovedTexts(program.render(values, now), request);
     }
 
     /** Returns whether these template options change the rendered prompt for a single user message. */
@@ -80,6 +82,21 @@ public record ModelTemplate(JinjaTemplate program, Map<String, String> tokens, M
         return !options.isEmpty()
                 && !render(new ChatRequest(List.of(USER), null, options), true, FIXED_DATE)
                         .equals(render(List.of(USER), true, FIXED_DATE));
+    }
+
+    /** Whether the template asks for reasoning with Gemma 4's token, but not with these options. */
+    public boolean withholdsThinkToken(Map<String, JsonNode> options) {
+        return !writesThinkToken(options) && writesThinkToken(Map.of("enable_thinking", BooleanNode.TRUE));
+    }
+
+    private boolean writesThinkToken(Map<String, JsonNode> options) {
+        try {
+            return render(new ChatRequest(List.of(USER), null, options), true, FIXED_DATE)
+                    .toString()
+                    .contains(THINK_TOKEN);
+        } catch (RefusedConversation e) {
+            return false;
+        }
     }
 
     /** The generation prompt that the template appends, or empty if it rejects the probe question. */

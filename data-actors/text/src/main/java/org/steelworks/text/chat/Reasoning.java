@@ -10,9 +10,10 @@ public record Reasoning(String text, String answer) {
     public static final String OPEN = "<think>";
     public static final String CLOSE = "</think>";
 
-    /** Returns whether a prompt ends with {@link #OPEN}, so that the output starts inside the reasoning block. */
+    /** Returns whether a prompt ends with an opening tag, so that the output starts inside the reasoning block. */
     public static boolean endsWithOpenTag(String prompt) {
-        return prompt.stripTrailing().endsWith(OPEN);
+        String text = prompt.stripTrailing();
+        return text.endsWith(OPEN) || text.endsWith(ReasoningTags.CHANNEL.open());
     }
 
     /** @param startsInReasoning whether the prompt has opened the block */

@@ -78,6 +78,42 @@ final class ToolProbe {
                 .contains(result.content());
     }
 
+    /**
+     * Whether the template finds a result's call by its ID, but does not show IDs. Without them, Gemma 4's template
+     * names all results after the last call.
+     */
+    boolean pairsByHiddenIds(ToolCall call) {
+        String withIds = renderTwoResults(call, "probeId01", "probeId02");
+        return !withIds.isEmpty() && !withIds.contains("probeId01") && !withIds.equals(renderTwoResults(call, "", ""));
+    }
+
+    private String renderTwoResults(ToolCall call, String firstId, String secondId) {
+        List<ToolCall> calls = List.of(
+                new ToolCall(call.name(), call.arguments(), firstId),
+                new ToolCall("probe_other", call.arguments(), secondId));
+        return render(
+                tools,
+                QUESTION,
+                new ChatMessage("assistant", "", calls),
+                new ChatMessage("tool", "probe_result", List.of(), "", firstId, call.name()),
+                new ChatMessage("tool", "probe_result", List.of(), "", secondId, "probe_other"));
+    }
+
+    /** Whether the template opens a call with this tag, and writes the text of its message after the result. */
+    boolean rendersTextAfterResult(String callTag) {
+        ToolCall call = CallFormat.PROBE;
+        ChatMessage result = new ChatMessage("tool", "probe_result", List.of(), "", call.id(), call.name());
+        String text = render(tools, QUESTION, new ChatMessage("assistant", ANSWER.content(), List.of(call)), result);
+        return text.contains(callTag)
+                && text.contains(result.content())
+                && text.indexOf(ANSWER.content()) > text.indexOf(result.content());
+    }
+
+    /** Whether the template ends calls with {@link CallFormat#RESULT_TAG}, and leaves their turn open. */
+    boolean endsWithResultTag(ToolCall call) {
+        return renderedCalls(call).endsWith(CallFormat.RESULT_TAG);
+    }
+
     Optional<CallFormat> format(ToolCall call) {
         String twoCalls = renderedCalls(call, call);
         return format(twoCalls)
@@ -94,9 +130,11 @@ final class ToolProbe {
             return Optional.empty();
         }
         String turnPrefix = renderedAnswer.substring(0, answerStart).stripTrailing();
-        String turnSuffix = renderedAnswer
-                .substring(answerStart + ANSWER.content().length())
-                .strip();
+        String turnSuffix = renderedCalls.endsWith(CallFormat.RESULT_TAG)
+                ? CallFormat.RESULT_TAG
+                : renderedAnswer
+                        .substring(answerStart + ANSWER.content().length())
+                        .strip();
         int end = turnSuffix.isEmpty()
                 ? renderedCalls.length()
                 : renderedCalls.indexOf(turnSuffix, renderedCalls.lastIndexOf(VALUE));

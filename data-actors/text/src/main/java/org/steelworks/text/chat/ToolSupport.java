@@ -16,6 +16,7 @@ public final class ToolSupport {
     private final boolean rendersResults;
     private final boolean needsStringArguments;
     private final boolean needsResultNames;
+    private final boolean endsCallsWithResultTag;
     private final Set<CallIdRewriter.Kind> rejectedIdKinds = EnumSet.noneOf(CallIdRewriter.Kind.class);
     private final List<CallFormat> formats = new ArrayList<>();
 
@@ -27,6 +28,7 @@ public final class ToolSupport {
         ToolCall call = needsStringArguments ? asString : asObject;
         rendersTools = probe.rendersTools();
         rendersCalls = probe.renders(call);
+        endsCallsWithResultTag = probe.endsWithResultTag(call);
         rendersResults = probe.rendersResult(precedingCalls(call), call.id(), call.name());
         needsResultNames = rendersResults && !probe.rendersResult(precedingCalls(call), call.id(), "");
         for (CallIdRewriter.Kind kind : CallIdRewriter.Kind.values()) {
@@ -36,6 +38,9 @@ public final class ToolSupport {
                     : rendersCalls && !probe.renders(other)) {
                 rejectedIdKinds.add(kind);
             }
+        }
+        if (rendersCalls && probe.pairsByHiddenIds(call)) {
+            rejectedIdKinds.add(CallIdRewriter.Kind.MISSING);
         }
         if (!rendersCalls) {
             add(CallFormat.PLAIN);
@@ -79,6 +84,10 @@ public final class ToolSupport {
     /** Whether the template renders the definitions of tools. */
     public boolean rendersTools() {
         return rendersTools;
+    }
+
+    boolean endsCallsWithResultTag() {
+        return endsCallsWithResultTag;
     }
 
     /** All formats in which the model may write calls, starting with that of the conversation's earlier calls. */

@@ -63,10 +63,7 @@ public enum ArgumentGrammar {
     Grammar of(List<Member> members) {
         for (Member member : members) {
             if (!member.name().matches(namePattern)) {
-                throw RefusedSchema.unsupported(
-                        "#",
-                        "properties",
-                        " with a name that this model's calls cannot spell: use letters, digits and _");
+                throw unspellableName("#");
             }
         }
         Grammar arguments = members.isEmpty()
@@ -77,6 +74,11 @@ public enum ArgumentGrammar {
                 literal(open),
                 members.stream().anyMatch(Member::required) ? arguments : optional(arguments),
                 literal(close));
+    }
+
+    static RefusedSchema unspellableName(String path) {
+        return RefusedSchema.unsupported(
+                path, "properties", " with a name that this model's calls cannot spell: use letters, digits and _");
     }
 
     private Grammar argument(Grammar name, Grammar values) {

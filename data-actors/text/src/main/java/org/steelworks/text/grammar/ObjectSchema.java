@@ -96,7 +96,7 @@ final class ObjectSchema {
         Optional<Automaton> keyMatcher =
                 allowsAnyKey() ? Optional.empty() : key(List.of()).map(key -> new Automaton(key, TokenTrie.NONE));
         List<JsonGrammar.Member> members = new ArrayList<>();
-        for (String name : compiler.ordered(names)) {
+        for (String name : compiler.ordered(names, path)) {
             Grammar key = compiler.literal(schema.textNode(name), path);
             boolean isKeyAllowed = allowsAnyKey()
                     || (keyMatcher.isPresent()

@@ -123,8 +123,8 @@ final class Position {
      */
     static Set<Position> withoutKeyTracking(Set<Position> positions) {
         return positions.stream()
-                .map(position -> position.dynamicState instanceof UniqueKeysGrammar.InKey key
-                        ? new Position(key.withoutKeyText(), position.continuation)
+                .map(position -> position.dynamicState instanceof ReadingState state
+                        ? new Position(state.withoutKeyText(), position.continuation)
                         : position)
                 .collect(Collectors.toSet());
     }
@@ -134,7 +134,7 @@ final class Position {
         long estimatedBytes = (long) POSITION_BYTES * (positions.size() + 2);
         int keys = 0;
         for (Position position : positions) {
-            estimatedBytes += position.dynamicState instanceof UniqueKeysGrammar.InKey key ? key.bytes() : 0;
+            estimatedBytes += position.dynamicState instanceof ReadingState state ? state.bytes() : 0;
             keys = Math.max(keys, position.usedKeys);
         }
         return estimatedBytes + (long) KEY_BYTES * keys;
@@ -148,7 +148,7 @@ final class Position {
     private boolean expand(Deque<Position> into, Map<Grammar, List<Position>> shared) {
         if (dynamicState != null) {
             dynamicState.expand(continuation, into);
-            return dynamicState instanceof UniqueKeysGrammar.InKey key && key.acceptsMoreBytes();
+            return dynamicState instanceof ReadingState state && state.acceptsMoreBytes();
         }
         switch (part.kind) {
             case COMPUTED -> into.push(new Position(part.initialState, continuation));
@@ -197,8 +197,8 @@ final class Position {
 
     /** Returns the position after consuming a byte, or null if the byte is rejected. */
     private Position read(int byteValue) {
-        if (dynamicState instanceof UniqueKeysGrammar.InKey key) {
-            DynamicState next = key.read(byteValue);
+        if (dynamicState instanceof ReadingState state) {
+            DynamicState next = state.read(byteValue);
             return next == null ? null : new Position(next, continuation);
         }
         if (part.kind == Grammar.Kind.BYTE) {
@@ -218,8 +218,8 @@ final class Position {
 
     /** Marks the byte values at which the result of {@link #read} may differ from that of the value before. */
     private void markByteRangeBoundaries(BitSet byteRangeBoundaries) {
-        if (dynamicState instanceof UniqueKeysGrammar.InKey key) {
-            key.markEdges(byteRangeBoundaries);
+        if (dynamicState instanceof ReadingState state) {
+            state.markEdges(byteRangeBoundaries);
             return;
         }
         if (part.kind == Grammar.Kind.BYTE) {

@@ -48,6 +48,8 @@ public final class SchemaCompiler {
     private SchemaRefResolver references;
     private int uniqueItemsDepth;
     private int depth;
+    /** Whether the current schema is compiled for {@link GemmaGrammar}. */
+    private boolean hasBareKeys;
 
     /**
      * The grammar of a schema.
@@ -84,6 +86,21 @@ public final class SchemaCompiler {
         return compileRoot(
                 schema, () -> new ObjectSchema(this, Keywords.constraintsOf(budget.countEntries(schema), "#"), "#")
                         .arguments(syntax));
+    }
+
+    /**
+     * The grammar of the objects that satisfy a schema, as the arguments of a Gemma 4 call. Properties come in
+     * alphabetical order, because its template has taught the model that order.
+     *
+     * @throws RefusedSchema as {@link #compile}
+     */
+    public Grammar compileGemmaArguments(JsonNode schema) {
+        hasBareKeys = true;
+        try {
+            return GemmaGrammar.of(compileObject(schema));
+        } finally {
+            hasBareKeys = false;
+        }
     }
 
     private static void requireObjectType(JsonNode schema) {
@@ -145,7 +162,16 @@ public final class SchemaCompiler {
      * Returns the order in which properties are generated. All objects in a {@code uniqueItems} array use the same
      * order.
      */
-    List<String> ordered(Set<String> names) {
+    List<String> ordered(Set<String> names, String path) {
+        if (hasBareKeys) {
+            if (!names.stream().allMatch(GemmaGrammar::canSpell)) {
+                throw ArgumentGrammar.unspellableName(path);
+            }
+            return names.stream()
+                    .sorted(Comparator.comparing((String name) -> name.toLowerCase(Locale.ROOT))
+                            .thenComparing(Comparator.naturalOrder()))
+                    .toList();
+        }
         if (!inUniqueItems()) {
             return List.copyOf(names);
         }

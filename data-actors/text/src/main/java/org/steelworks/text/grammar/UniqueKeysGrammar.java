@@ -117,7 +117,7 @@ final class UniqueKeysGrammar {
      * cache. Masks are therefore computed from a {@link #withoutKeyText} copy, which discards the text once it cannot
      * collide with an earlier key. That copy allows the same bytes, except the comma before the next entry.
      */
-    record InKey(BetweenEntries entryStart, Grammar rest, Prefix prefix, boolean discardsText) implements DynamicState {
+    record InKey(BetweenEntries entryStart, Grammar rest, Prefix prefix, boolean discardsText) implements ReadingState {
         @Override
         public void expand(Position continuation, Deque<Position> successors) {
             if (!prefix.isComplete()) {
@@ -136,12 +136,13 @@ final class UniqueKeysGrammar {
             }
         }
 
-        boolean acceptsMoreBytes() {
+        @Override
+        public boolean acceptsMoreBytes() {
             return prefix.positions.size() > (prefix.isComplete() ? 1 : 0);
         }
 
-        /** The state after a byte, or null. */
-        InKey read(int value) {
+        @Override
+        public InKey read(int value) {
             Set<Position> after = Position.after(prefix.positions, value);
             if (after == null) {
                 return null;
@@ -155,7 +156,8 @@ final class UniqueKeysGrammar {
             return discardsText ? next.withoutKeyText() : next;
         }
 
-        InKey withoutKeyText() {
+        @Override
+        public InKey withoutKeyText() {
             boolean needed =
                     prefix.canonicalText != null && isPrefixOfAny(prefix.canonicalText.text(), entryStart.usedKeys);
             return new InKey(
@@ -165,7 +167,8 @@ final class UniqueKeysGrammar {
                     true);
         }
 
-        void markEdges(BitSet edges) {
+        @Override
+        public void markEdges(BitSet edges) {
             if (prefix.canonicalText == null) {
                 edges.or(Position.byteRangeBoundaries(prefix.positions));
             } else {
@@ -173,7 +176,8 @@ final class UniqueKeysGrammar {
             }
         }
 
-        long bytes() {
+        @Override
+        public long bytes() {
             return Position.estimatedBytes(prefix.positions)
                     + (prefix.canonicalText == null
                             ? 0

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -45,6 +46,48 @@ class ArgumentGrammarTest {
                 .isFalse();
         assertThat(compile("{'type': 'object'}", syntax).matches(call.replace("@", valid)))
                 .isTrue();
+    }
+
+    /** In the cases, ~ stands for the quote token. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ';',
+            quoteCharacter = '`',
+            value = {
+                "{'type': 'string'}; `~é \"a\"\\ <|\n}~`; \"a\"",
+                "{'type': 'string'}; ~<|\"|~; ~a~b~",
+                "{'type': 'string', 'maxLength': 2}; ~<|~; ~<|\"~",
+                "{'type': 'string', 'minLength': 2}; ~ab~; ~a~",
+                "{'type': 'string', 'pattern': '^[0-9]{2}$'}; ~42~; ~421~",
+                "{'enum': ['low', null]}; ~low~; low",
+                "{'enum': ['low', null]}; null; ~null~",
+                "{'type': 'integer', 'minimum': 5}; 5; 4",
+                "{'type': 'array', 'items': {'$ref': '#'}}; [{a:[]},{a:[],B:1}]; [{B:1,a:[]}]",
+                "{'type': 'object'}; {x:1,y z:[~~]}; {\"x\":1}"
+            })
+    void shouldApplyTheSchemaInGemmasSpelling(String schema, String valid, String invalid) throws IOException {
+        Automaton arguments = compileGemma("{'properties': {'B': {}, 'a': " + schema + "}, 'required': ['a']}");
+        String call = ("{a:" + valid + "}").replace("~", "<|\"|>");
+
+        assertThat(arguments.matches(call)).isTrue();
+        assertThat(arguments.matches(("{a:" + invalid + "}").replace("~", "<|\"|>")))
+                .isFalse();
+        assertThat(arguments.matches(call.replaceFirst("a:", "B:"))).isFalse();
+        assertThat(new Automaton(GemmaGrammar.ANY, TokenTrie.NONE).matches(call))
+                .isTrue();
+    }
+
+    @Test
+    void shouldRefuseAKeyThatGemmaCannotSpell() {
+        assertThatThrownBy(() -> compileGemma("{'properties': {'a': {'properties': {'b:c': {}}}}}"))
+                .isInstanceOf(RefusedSchema.class)
+                .hasMessageContaining("cannot spell");
+    }
+
+    private static Automaton compileGemma(String schema) throws IOException {
+        return new Automaton(
+                new SchemaCompiler().compileGemmaArguments(new ObjectMapper().readTree(schema.replace('\'', '"'))),
+                TokenTrie.NONE);
     }
 
     @ParameterizedTest

@@ -30,9 +30,8 @@ public final class FinalAnswer {
      *
      * @param startsInReasoning whether the prompt has opened the reasoning block
      */
-    public static String withOpeningTag(String output, boolean startsInReasoning) {
-        return startsInReasoning && !output.stripLeading().startsWith(Reasoning.OPEN)
-                ? Reasoning.OPEN + "\n" + output
-                : output;
+    public static String withOpeningTag(String output, boolean startsInReasoning, ReasoningTags modelTags) {
+        ReasoningTags tags = modelTags.in("", startsInReasoning);
+        return startsInReasoning && !tags.areAtStartOf(output) ? tags.open() + "\n" + output : output;
     }
 }

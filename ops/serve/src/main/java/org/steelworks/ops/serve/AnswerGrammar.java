@@ -26,6 +26,7 @@ import org.steelworks.text.chat.CallOptions;
 import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.grammar.ArgumentGrammar;
 import org.steelworks.text.grammar.Automaton;
+import org.steelworks.text.grammar.GemmaGrammar;
 import org.steelworks.text.grammar.Grammar;
 import org.steelworks.text.grammar.JsonGrammar;
 import org.steelworks.text.grammar.RefusedSchema;
@@ -263,6 +264,7 @@ final class AnswerGrammar {
             case PYTHON ->
                 isFree ? ArgumentGrammar.PYTHON.any() : compiler.compileArguments(schema, ArgumentGrammar.PYTHON);
             case XML -> isFree ? ArgumentGrammar.XML.any() : compiler.compileArguments(schema, ArgumentGrammar.XML);
+            case GEMMA -> isFree ? GemmaGrammar.ANY : compiler.compileGemmaArguments(schema);
         });
     }
 }

@@ -160,7 +160,7 @@ final class Choice implements GenerationListener {
             return;
         }
         String block = parts.block();
-        // Special tokens have no text in an answer. Square tags stay, because nothing else separates the reasoning.
+        // Special tokens have no text in an answer. Other tags stay, because nothing else separates the reasoning.
         for (String tag : List.of(Reasoning.OPEN, Reasoning.CLOSE)) {
             if (block.contains(tag) && tokenizer.specialTokens().byText().containsKey(tag)) {
                 block = block.replace(tag, "");

@@ -98,7 +98,7 @@ final class RequestParser {
         boolean separate = output == ReasoningOutput.SEPARATE || !grammar.allowsText() || classes.isPresent();
         Optional<ReasoningOptions> reasoning = Optional.empty();
         List<Grammar> grammars = List.of();
-        if (separate || !tools.callable().isEmpty() || model.reasoningTags() == ReasoningTags.SQUARE) {
+        if (separate || !tools.callable().isEmpty() || model.reasoningTags() != ReasoningTags.ANGLE) {
             boolean startsInReasoning = model.opensReasoning(conversation);
             boolean mayReason = model.supportsReasoning() && !model.closesReasoning(prompt);
             reasoning = Optional.of(new ReasoningOptions(

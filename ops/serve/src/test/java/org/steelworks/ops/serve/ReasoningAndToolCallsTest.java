@@ -221,6 +221,32 @@ class ReasoningAndToolCallsTest {
         model("openWrong", TAGGED_CALL_TEMPLATE, opens, tags, "Hm.", "<call>", SCHEMA_VIOLATING_CALL, "</call>");
         model("untagged", XML_CALL_TEMPLATE, "", tags, FUNCTION, FUNCTION.replace('7', '8'), "</call>");
         model("untaggedWrong", XML_CALL_TEMPLATE, "", tags, FUNCTION.replace('7', '1'));
+        // The server must stop at an end token of the format, although no configuration lists it.
+        modelInFormat(
+                "gemmaCalls",
+                "channel.jinja",
+                "<|channel>",
+                "thought\nHm.\n",
+                "<channel|>",
+                "<|tool_call>",
+                "call:f{a:7,b:",
+                "<|'|>",
+                "x,}<|'|>}",
+                "<tool_call|>",
+                "<|tool_response>",
+                "beyond");
+        modelInFormat("gemmaAnswers", "channel.jinja", "So.\n", "<channel|>", "Six.", "<turn|>", "beyond");
+        modelInFormat(
+                "exaone",
+                "brackets.jinja",
+                "Hm.",
+                "</think>",
+                "\n\n",
+                "<tool_call>",
+                CALL,
+                "</tool_call>",
+                "[|endofturn|]",
+                "beyond");
         inline = serve(ReasoningOutput.INLINE);
         separate = serve(ReasoningOutput.SEPARATE);
     }
@@ -239,6 +265,13 @@ class ReasoningAndToolCallsTest {
         List<String> answer =
                 Stream.of(outputTokens).map(piece -> piece.replace('\'', '"')).toList();
         models.add(ScriptedModel.write(folder.resolve(name), template, specialTokens, answer)
+                .toString());
+    }
+
+    private void modelInFormat(String name, String templateFile, String... outputTokens) throws IOException {
+        List<String> answer =
+                Stream.of(outputTokens).map(piece -> piece.replace('\'', '"')).toList();
+        models.add(ScriptedModel.writeInFormat(folder.resolve(name), templateFile, answer)
                 .toString());
     }
 
@@ -419,6 +452,44 @@ class ReasoningAndToolCallsTest {
         assertThat(ask(inline, "square", STRICT_TOOLS)).isEqualTo(new Reply("", block, PARSED_CALL, "tool_calls"));
         assertThat(ask(separate, "square", TOOLS)).isEqualTo(new Reply(thought, "", PARSED_CALL, "tool_calls"));
         assertThat(ask(inline, "square", REQUIRED_TOOLS)).isEqualTo(new Reply(thought, "", PARSED_CALL, "tool_calls"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"", ",'tool_choice':'required'", ",'tool_choice':{'type':'function','function':{'name':'f'}}"})
+    void shouldReturnTheChannelAndTheCallsOfGemma4(String choice) throws Exception {
+        for (String tools : List.of(TOOLS, STRICT_TOOLS)) {
+            String fields = tools.replace("'properties':{", "'properties':{'b':{'type':'string'},") + choice;
+
+            assertThat(ask(separate, "gemmaCalls", fields))
+                    .isEqualTo(new Reply("Hm.", "", "f{'a': 7, 'b': 'x,}'}", "tool_calls"));
+        }
+    }
+
+    @Test
+    void shouldConstrainTheCallsOfGemma4() throws Exception {
+        assertThat(ask(separate, "gemmaCalls", REQUIRED_TOOLS.replace("7,8", "8")))
+                .isEqualTo(new Reply("Hm.", "", "f{'a': 8}", "tool_calls"));
+    }
+
+    @Test
+    void shouldContinueTheTurnOfGemma4InTheChannelThatAResultOpens() throws Exception {
+        String messages = USER_MESSAGE
+                + ",{'role':'assistant','tool_calls':[{'id':'c','type':'function','function':{'name':'f','arguments':'{}'}}]}"
+                + ",{'role':'tool','tool_call_id':'c','content':'6'}";
+        String fields = TOOLS + ",'enable_thinking':true";
+
+        assertThat(reply(List.of(JSON.readTree(post(separate, "gemmaAnswers", messages, fields)))))
+                .isEqualTo(new Reply("So.", "Six.", "", "stop"));
+        assertThat(reply(List.of(JSON.readTree(post(inline, "gemmaAnswers", messages, fields)))))
+                .isEqualTo(new Reply("", "So.\n<channel|>Six.", "", "stop"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {TOOLS, REQUIRED_TOOLS})
+    void shouldReturnTheReasoningAndTheCallsOfExaone4(String tools) throws Exception {
+        assertThat(ask(separate, "exaone", tools + ",'enable_thinking':true"))
+                .isEqualTo(new Reply("Hm.", "", PARSED_CALL, "tool_calls"));
     }
 
     @Test

@@ -9,8 +9,11 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.steelworks.checkpoint.format.ElementType;
 import org.steelworks.checkpoint.format.SafetensorsHeader;
 import org.steelworks.core.tensor.Shape;
@@ -26,6 +29,7 @@ public final class ScriptedModel {
     private static final int HIDDEN_SIZE = 64;
     private static final int EOS_TOKEN_ID = 261;
     private static final int FIRST_OUTPUT_TOKEN_ID = EOS_TOKEN_ID + 1;
+    private static final Pattern MARKER = Pattern.compile("<\\|[\\w\"]+\\|?>|<\\w+\\|>|\\[\\|\\w+\\|]");
 
     private ScriptedModel() {}
 
@@ -63,6 +67,20 @@ public final class ScriptedModel {
                         .put("eos_token_id", EOS_TOKEN_ID));
         writeWeights(folder.resolve("model.safetensors"), vocabSize);
         return folder;
+    }
+
+    /**
+     * Writes a model with a template from the chat tests' resources, whose markers become special tokens. Those that
+     * are no output follow the script's end.
+     */
+    public static Path writeInFormat(Path folder, String templateFile, List<String> outputTokens) throws IOException {
+        String template =
+                Files.readString(TinyModel.home().resolve("data-actors/text/src/test/resources/chat/" + templateFile));
+        List<String> markers =
+                MARKER.matcher(template).results().map(MatchResult::group).toList();
+        Set<String> tokens = new LinkedHashSet<>(outputTokens);
+        tokens.addAll(markers);
+        return write(folder, template, Set.copyOf(markers), List.copyOf(tokens));
     }
 
     private static void writeWeights(Path file, int vocabSize) throws IOException {

@@ -57,7 +57,7 @@ final class Conversation {
      * @param startsInReasoning whether the prompt has already opened the reasoning block
      */
     void addAssistantMessage(String output, boolean startsInReasoning, ReasoningTags modelTags) {
-        String text = FinalAnswer.withOpeningTag(output, startsInReasoning);
+        String text = FinalAnswer.withOpeningTag(output, startsInReasoning, modelTags);
         ReasoningTags tags = modelTags.in(text);
         String missingTag = tags.areAtStartOf(text) && !text.contains(tags.close()) ? "\n" + tags.close() : "";
         turns.add(new ChatMessage(ASSISTANT, text + missingTag));

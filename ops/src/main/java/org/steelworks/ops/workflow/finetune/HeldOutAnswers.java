@@ -294,7 +294,9 @@ record HeldOutAnswers(
                     answers.add(new Answer(
                             questionIndexes.get(answers.size()),
                             FinalAnswer.withOpeningTag(
-                                    textGenerator.text(ids, stopTokenIds), collector.startsInReasoning),
+                                    textGenerator.text(ids, stopTokenIds),
+                                    collector.startsInReasoning,
+                                    model.tokenizer().reasoningTags()),
                             ids.length,
                             Math.exp(collector.logProb),
                             ids.length > 0 && stopTokenIds.contains(ids[ids.length - 1])));

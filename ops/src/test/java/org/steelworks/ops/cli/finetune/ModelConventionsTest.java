@@ -29,9 +29,11 @@ import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.TinyLora;
 import org.steelworks.ops.run.finetune.InitialWeights;
+import org.steelworks.ops.run.finetune.RolloutEnds;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.start.RunTokenizer;
 import org.steelworks.ops.testkit.TinyModel;
+import org.steelworks.text.chat.FamilyFormat;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Follows a model's conventions through inference, exports and further runs. The runs train no steps. */
@@ -258,6 +260,26 @@ class ModelConventionsTest {
             assertThat(ModelConventions.read(teacher.resolve("start"), null).listedEnds())
                     .contains(259, CONFIG_END);
         }
+    }
+
+    @Test
+    void bothEndTokensOfGemma4StopRolloutsAndAreListedInAnExport() throws IOException {
+        FamilyFormat.GEMMA4.addTo(model);
+        List<Integer> both;
+        try (Tokenizer tokenizer = Tokenizer.open(model)) {
+            both = IntStream.of(tokenizer.encode("<turn|><|tool_response>"))
+                    .boxed()
+                    .toList();
+        }
+        Path exported = export(run("sft", model, "thinking: off"));
+
+        assertThat(both).hasSize(2);
+        assertThat(ends(model)).containsAll(both);
+        assertThat(ids(json(exported, "generation_config.json").path("eos_token_id")))
+                .containsAll(both);
+        Path grpo = run("grpo", model, "thinking: on");
+        assertThat(RolloutEnds.implied(grpo.resolve("start"))).contains(both.get(0));
+        assertThat(ids(json(grpo, "examples/rows.json").path("listedEnds"))).contains(both.get(1));
     }
 
     @Test

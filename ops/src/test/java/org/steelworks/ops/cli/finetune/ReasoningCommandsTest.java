@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.serve.ScriptedModel;
 import org.steelworks.ops.testkit.TinyModel;
+import org.steelworks.text.chat.FamilyFormat;
 
 class ReasoningCommandsTest {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -113,6 +114,44 @@ class ReasoningCommandsTest {
                 .content()
                 .hasLineCount(1)
                 .contains("Final?", "\"content\":\"<think>", "#### 7?</think>#### 5");
+    }
+
+    @Test
+    void shouldScoreAndKeepAnAnswerOfGemma4WhoseChannelAResultHasOpened() throws IOException {
+        Path model = ScriptedModel.writeInFormat(
+                folder.resolve("model"), "channel.jinja", List.of("#### 7?", "<channel|>", "#### 5", "<turn|>"));
+        Files.writeString(
+                model.resolve("chat_template.jinja"),
+                "{% set enable_thinking = true %}" + FamilyFormat.GEMMA4.template());
+        String row = "{'messages': [{'role': 'user', 'content': 'Q'}, {'role': 'assistant', 'tool_calls': [{'function':"
+                + " {'name': 'f', 'arguments': {}}}]}, {'role': 'tool', 'content': '6'}], 'answer': '@'}\n";
+        Path data = Files.writeString(
+                folder.resolve("rows.jsonl"), (row.replace('@', '7') + row.replace('@', '5')).replace('\'', '"'));
+        Path out = folder.resolve("out");
+
+        CliRun sampled = CliRun.of("sample", "--model", model, "--prompts", data, "--out", out, "--greedy");
+
+        assertThat(sampled.exitCode()).as(sampled.err()).isZero();
+        assertThat(Files.readAllLines(out.resolve("answers.jsonl")))
+                .map(line -> JSON.readTree(line).at("/answers/0/reward").asInt())
+                .containsExactly(0, 1);
+        assertThat(out.resolve("right.jsonl"))
+                .content()
+                .hasLineCount(1)
+                .contains("\"<|channel>thought\\n#### 7?<channel|>#### 5\"");
+    }
+
+    @Test
+    void shouldStripTheChannelOfGemma4BeforeMatching() throws IOException {
+        Path model = ScriptedModel.writeInFormat(
+                folder.resolve("model"),
+                "channel.jinja",
+                List.of("<|channel>", "thought\nHm.", "<channel|>", "ok", "<turn|>"));
+        Path data = Files.writeString(folder.resolve("rows.csv"), "question,answer\n1?,ok\n2?,Hm.\n");
+
+        assertThat(eval(model, "examples", data, "--thinking=on"))
+                .extracting(line -> line.path("acc").asInt())
+                .containsExactly(1, 0);
     }
 
     @Test

@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.gpu.plan.GpuBudget;
@@ -22,6 +23,7 @@ import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.finetune.CommandConsole;
 import org.steelworks.ops.cli.finetune.FinetuneCommand;
 import org.steelworks.ops.testkit.TinyModel;
+import org.steelworks.text.chat.FamilyFormat;
 import picocli.CommandLine;
 
 /** Tests the thinking mode that {@code finetune} chooses, and its report. In rows, ' stands for " and # for a number. */
@@ -117,6 +119,30 @@ class ThinkingPlanTest {
                 .doesNotContain(" as reasoning");
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ';',
+            value = {
+                "GEMMA4; «<|channel>thought Dry. <channel|>Shed #.<turn|>»; model «Shed #.<turn|>»",
+                "EXAONE4; <think> «Dry. </think> Shed #.[|endofturn|]»; </think> «Shed #.[|endofturn|]»"
+            })
+    void shouldChooseTheModeAndShowTheAnswerOfAFamily(FamilyFormat family, String reasoned, String plain)
+            throws IOException {
+        Path model = family.addTo(TinyModel.write(folder.resolve("model")));
+
+        assertThat(flattened(preview(model, List.of(REASONED))))
+                .contains("Think: on", reasoned)
+                .doesNotContain("warning");
+        assertThat(flattened(preview(model, List.of(PLAIN)))).contains(plain).doesNotContain("Think:", "warning");
+        assertThat(flattened(preview(model, List.of(REASONED), "--thinking=off")))
+                .contains("not used: reasoning_content. Thinking is off", "none of it is learnt", plain);
+    }
+
+    /** Joins the lines of the shown sample, and replaces the number of its row. */
+    private static String flattened(String report) {
+        return report.replaceAll("\\s+(\\|\\s+)*", " ").replaceAll("Shed \\d+", "Shed #");
+    }
+
     @Test
     void shouldCountMixedRows() throws IOException {
         assertThat(preview(OFF_BY_DEFAULT, List.of(REASONED, PLAIN, PLAIN, PLAIN)))
@@ -196,9 +222,13 @@ class ThinkingPlanTest {
     }
 
     private String preview(String promptEnd, List<String> rows, Object... options) throws IOException {
-        CliRun run = CliRun.of(Stream.concat(
-                        Stream.of("finetune", model(promptEnd), "--data", data(rows), "--dry-run"), Stream.of(options))
-                .toArray());
+        return preview(model(promptEnd), rows, options);
+    }
+
+    private String preview(Path model, List<String> rows, Object... options) throws IOException {
+        CliRun run = CliRun.of(
+                Stream.concat(Stream.of("finetune", model, "--data", data(rows), "--dry-run"), Stream.of(options))
+                        .toArray());
         assertThat(run.exitCode()).as(run.err()).isZero();
         return run.err();
     }

@@ -112,9 +112,12 @@ final class AnswerRule {
 
         Answer answer() {
             ChatMessage message = request.messages().get(index);
-            MarkedText continuation = thinkPrefill.contains(tags.close())
+            boolean isChannel = tags == ReasoningTags.CHANNEL;
+            boolean isOff = thinkPrefill.contains(tags.close())
+                    || (isChannel && renderer.template().withholdsThinkToken(request.options()));
+            MarkedText continuation = isOff
                     ? renderWithoutReasoning(message)
-                    : continueThinkBlock(renderWithReasoning(message));
+                    : isChannel ? renderInChannel(message) : continueThinkBlock(renderWithReasoning(message));
             int end = end(continuation);
             return new Answer(prompt, continuation.substring(0, end), continuation.from(end));
         }
@@ -153,8 +156,8 @@ final class AnswerRule {
         }
 
         /**
-         * Renders the turn without reasoning. The prompt has already closed the think block, so the model cannot
-         * generate any.
+         * Renders the turn without reasoning. The prompt has closed the think block or turned thinking off, so the
+         * model generates none.
          */
         private MarkedText renderWithoutReasoning(ChatMessage message) {
             String content = message.content();
@@ -195,6 +198,21 @@ final class AnswerRule {
                     content.substring(0, end),
                     MarkedText.of(message.content().substring(end, skipWhitespace(content, end))),
                     answer.from(skipWhitespace(answer, 0))));
+        }
+
+        /**
+         * Renders the turn for a model with a reasoning channel, less what the prompt has opened. The first revisions
+         * of Gemma 4's template drop the reasoning of an answer without calls, so it is restored.
+         */
+        private MarkedText renderInChannel(ChatMessage message) {
+            MarkedText turn = turn(message);
+            if (!message.reasoning().isEmpty() && !has(turn, MessagePart.REASONING)) {
+                turn = tags.around(MarkedText.of(message.reasoning(), MessagePart.REASONING.mark(index)))
+                        .plus(turn);
+            }
+            return turn.toString().startsWith(thinkPrefill)
+                    ? turn.from(thinkPrefill.length())
+                    : MarkedText.of(tags.close()).plus(turn);
         }
 
         /**

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntPredicate;
+import org.steelworks.text.chat.CallFormat;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatRenderer;
 import org.steelworks.text.chat.ChatRequest;
@@ -28,11 +29,13 @@ public final class SampleRule {
     private final AnswerRule rule;
     private final String assistantHeader;
     private final String endToken;
+    private final String callEndToken;
 
     public SampleRule(ChatRenderer renderer) {
         this.rule = new AnswerRule(renderer);
         this.assistantHeader = renderer.template().generationPrompt();
         this.endToken = renderer.endToken();
+        this.callEndToken = renderer.callEndToken();
     }
 
     /**
@@ -134,24 +137,43 @@ public final class SampleRule {
             if (message < 0) {
                 continue;
             }
-            int end = isAnswer.test(message) ? offsetAfterEndToken(text, offset) : -1;
+            // A result in the model's own turn repeats the name from the call, whose answer has ended before.
+            boolean hasEnded = !callEndToken.isEmpty() && repeatsCall(text, message, offset);
+            int end = isAnswer.test(message) && !hasEnded ? offsetAfterAnswer(text, offset) : -1;
             if (end < 0 || end > to) {
                 searchFrom = offset + 1;
                 continue;
             }
-            int headerOffset = plainText.substring(searchFrom, offset).lastIndexOf(assistantHeader);
-            spans.add(new Span(
-                    message, headerOffset < 0 ? offset : searchFrom + headerOffset + assistantHeader.length(), end));
+            spans.add(new Span(message, searchFrom + answerStart(plainText.substring(searchFrom, offset)), end));
             searchFrom = end;
         }
         return spans;
     }
 
-    private int offsetAfterEndToken(MarkedText text, int from) {
-        int offset = text.toString().indexOf(endToken, from);
-        while (offset >= 0 && text.containsMessageText(offset, offset + endToken.length())) {
-            offset = text.toString().indexOf(endToken, offset + 1);
+    /** Returns where an answer starts in the template's text before it: after its header, or a result in its turn. */
+    private int answerStart(String before) {
+        String opening =
+                callEndToken.isEmpty() || before.contains(assistantHeader) ? assistantHeader : CallFormat.RESULT_END;
+        int offset = before.lastIndexOf(opening);
+        return offset < 0 ? before.length() : offset + opening.length();
+    }
+
+    private static boolean repeatsCall(MarkedText text, int message, int offset) {
+        char mark = MessagePart.CALLS.mark(message);
+        return text.marks().charAt(offset) == mark && text.marks().indexOf(mark) < offset;
+    }
+
+    private int offsetAfterAnswer(MarkedText text, int from) {
+        int turnEnd = offsetAfter(endToken, text, from);
+        int callEnd = callEndToken.isEmpty() ? -1 : offsetAfter(callEndToken, text, from);
+        return callEnd >= 0 && (turnEnd < 0 || callEnd < turnEnd) ? callEnd : turnEnd;
+    }
+
+    private static int offsetAfter(String token, MarkedText text, int from) {
+        int offset = text.toString().indexOf(token, from);
+        while (offset >= 0 && text.containsMessageText(offset, offset + token.length())) {
+            offset = text.toString().indexOf(token, offset + 1);
         }
-        return offset < 0 ? -1 : offset + endToken.length();
+        return offset < 0 ? -1 : offset + token.length();
     }
 }

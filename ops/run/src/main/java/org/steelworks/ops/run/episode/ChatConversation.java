@@ -38,6 +38,8 @@ final class ChatConversation implements EpisodeFormat.Conversation {
     private boolean opensReasoning;
     private int callCount;
     private int turnCount;
+    /** The last token of the latest turn, or -1. */
+    private int turnEnd = -1;
 
     /**
      * @param onRewrite called if the template would change the first turn or the prompt once a reply follows
@@ -117,6 +119,7 @@ final class ChatConversation implements EpisodeFormat.Conversation {
         }
         messages.add(new ChatMessage("assistant", parsed.content(), calls, parsed.reasoning(), "", ""));
         turnCount++;
+        turnEnd = turn.ids().length == 0 ? -1 : turn.ids()[turn.ids().length - 1];
         return parsed;
     }
 
@@ -147,7 +150,10 @@ final class ChatConversation implements EpisodeFormat.Conversation {
             messages.addAll(asMessages(
                     turn.calls(), replies.stream().map(LiteralText::valid).toList()));
             opensReasoning = encoded.opensReasoning();
-            return encoded.ids();
+            // The end token of calls also opens the first result, which needs it even if the model ended otherwise.
+            IntStream missingOpening =
+                    template.chat().callEndToken().stream().filter(id -> !calls.isEmpty() && id != turnEnd);
+            return IntStream.concat(missingOpening, IntStream.of(encoded.ids())).toArray();
         } catch (RefusedConversation e) {
             throw ChatEpisodeFormat.refused("the environment's reply", e);
         }

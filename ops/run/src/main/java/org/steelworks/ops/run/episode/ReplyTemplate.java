@@ -31,7 +31,7 @@ final class ReplyTemplate {
     private final ChatRenderer renderer;
     private final PieceEncoder encoder;
 
-    /** The end tokens of the last answer and of an earlier one. They differ for OLMo 3. */
+    /** The end tokens of the last answer and of an earlier one. They differ for OLMo 3. Gemma 4 has one for calls. */
     private final List<String> endTokens;
 
     /** @param opensReasoning whether the next turn starts inside a reasoning block */
@@ -42,7 +42,7 @@ final class ReplyTemplate {
         this.chat = chat;
         this.renderer = chat.renderer();
         this.encoder = new PieceEncoder(text -> tokenizer.encodeChat(text, renderer.tokens()), renderer.tokens());
-        this.endTokens = List.of(renderer.endToken(), endOfEarlierAnswer(chat));
+        this.endTokens = List.of(renderer.endToken(), endOfEarlierAnswer(chat), renderer.callEndToken());
     }
 
     private static String endOfEarlierAnswer(ChatPrompt chat) {

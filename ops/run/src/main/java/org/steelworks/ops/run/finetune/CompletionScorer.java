@@ -35,6 +35,7 @@ import org.steelworks.ops.run.episode.Episodes;
 import org.steelworks.ops.run.episode.OpenEnv;
 import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.chat.Reasoning;
+import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -216,6 +217,10 @@ public final class CompletionScorer implements RewardFunction {
                 .reduce(Reason.NONE, Reason::and);
     }
 
+    ReasoningTags reasoningTags() {
+        return tokenizer().reasoningTags();
+    }
+
     /** Whether a prompt ends inside a reasoning block. */
     boolean opensReasoning(int[] prompt) {
         return Reasoning.endsWithOpenTag(tokenizer().decode(prompt, false));
@@ -225,7 +230,8 @@ public final class CompletionScorer implements RewardFunction {
     private String ruleInput(RewardRow row, int[] prompt, Answer completion, String text) {
         String answer = row.hasCurrentScoring()
                 ? FinalAnswer.of(
-                        FinalAnswer.withOpeningTag(text, opensReasoning(prompt)),
+                        FinalAnswer.withOpeningTag(
+                                text, opensReasoning(prompt), tokenizer(row).reasoningTags()),
                         tokenizer(row).reasoningTags())
                 : text;
         if (!includesPrompt) {

@@ -135,6 +135,7 @@ public final class RejectionSampler {
                     first.rowIndex,
                     first.row,
                     scorer.opensReasoning(first.prompt),
+                    scorer.reasoningTags(),
                     answers,
                     scorer.score(first.prompt, first.row.rewardInputs(), answers, () -> {}));
             if (!hasWarned && !scorer.warning().isEmpty()) {

@@ -22,6 +22,7 @@ import org.steelworks.eval.episode.EpisodeJson;
 import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ParsedConversation;
+import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.chat.ToolCall;
 
 /** The files of rejection sampling: all answers with one line per prompt, and the correct ones as SFT examples. */
@@ -35,6 +36,9 @@ public final class SampledAnswers {
     private static final String TOOLS = "tools";
     private static final String CUT_OFF = "cut_off";
     private static final String STARTS_IN_REASONING = "starts_in_reasoning";
+
+    /** The tags of the block that the prompt has opened. Absent for {@link ReasoningTags#ANGLE}. */
+    private static final String REASONING_TAGS = "reasoning_tags";
 
     /**
      * @param examples the number of distinct correct answers that were not cut off
@@ -63,6 +67,7 @@ public final class SampledAnswers {
             long rowIndex,
             SamplePrompts.Row row,
             boolean startsInReasoning,
+            ReasoningTags tags,
             List<RewardFunction.Answer> completions,
             List<RewardFunction.ScoredAnswer> scored) {
         RewardRow inputs = RewardRow.of(row.rewardInputs());
@@ -81,6 +86,9 @@ public final class SampledAnswers {
             putConversation(row.conversation(), line);
             if (startsInReasoning) {
                 line.put(STARTS_IN_REASONING, true);
+                if (tags != ReasoningTags.ANGLE) {
+                    line.put(REASONING_TAGS, tags.name());
+                }
             }
         }
         return line;
@@ -165,11 +173,12 @@ public final class SampledAnswers {
         } else {
             addMessage(messages, "user", line.path("prompt").asText());
         }
+        ReasoningTags tags = ReasoningTags.valueOf(line.path(REASONING_TAGS).asText(ReasoningTags.ANGLE.name()));
         addMessage(
                 messages,
                 "assistant",
                 FinalAnswer.withOpeningTag(
-                        completion, line.path(STARTS_IN_REASONING).asBoolean()));
+                        completion, line.path(STARTS_IN_REASONING).asBoolean(), tags));
         return line.has(TOOLS) ? example.set(TOOLS, line.get(TOOLS)) : example;
     }
 }

@@ -160,7 +160,7 @@ class ChatEpisodeFormatTest {
         for (String shown : List.of("plain", markup)) {
             ArrayNode tools = family.get("tools").deepCopy();
             tools.forEach(tool ->
-                    tool.withObject("/function").put("description", shown).put(shown, 1));
+                    tool.withObject("/function").put("description", shown).put("z" + shown, 1));
             Conversation episode = format.open(ASKING, new Opening(shown, tools));
             ParsedAnswer turn = episode.addTurn(new Answer(ids(family.at("/turns/0/sampled")), true));
             assertThat(turn.calls().isEmpty()).isEqualTo(!hasTools);
@@ -236,6 +236,17 @@ class ChatEpisodeFormatTest {
                         "<|head|>ipython<|body|>\n\n\"1\"<|eot|><|head|>ipython<|body|>\n\n\"2\"<|eot|><|head|>assistant<|body|>\n\n");
         assertThat(episode.addTurn(turn("{\"name\": \"Ada\"}<|eot|>")))
                 .isEqualTo(new ParsedAnswer("", "{\"name\": \"Ada\"}", List.of()));
+    }
+
+    @Test
+    void shouldOpenTheFirstResultIfTheModelEndsItsCallsWithAnotherToken() throws IOException {
+        Opening opening = use("as Gemma 4: tools");
+        Conversation episode = format.open(ASKING, opening);
+
+        episode.addTurn(turn("<|tool_call>call:tide{}<tool_call|><turn|>"));
+
+        assertThat(text(episode.addReplies(List.of("1"))))
+                .isEqualTo("<|tool_response>response:tide{value:<|\"|>1<|\"|>}<tool_response|>");
     }
 
     @Test
