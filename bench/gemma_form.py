@@ -39,12 +39,14 @@ def definition(texts: list[str]) -> dict[str, Any]:
     ids = {token: number for number, token in enumerate(tokens)}
     halves = ((piece[:cut], piece[cut:]) for piece in pieces for cut in range(1, len(piece)))
     flags = dict.fromkeys(["single_word", "lstrip", "rstrip", "normalized"], False)
+    added_tokens = [{"id": ids[text], "content": text, "special": text in SPECIAL_TOKENS} | flags for text in added]
+    split = {"type": "Split", "pattern": {"String": " "}, "behavior": "MergedWithPrevious", "invert": False}
     restore_spaces = {"type": "Replace", "pattern": {"String": SPACE}, "content": " "}
     return {
         "version": "1.0",
-        "added_tokens": [{"id": ids[text], "content": text, "special": text in SPECIAL_TOKENS} | flags for text in added],
+        "added_tokens": added_tokens,
         "normalizer": {"type": "Replace", "pattern": {"String": " "}, "content": SPACE},
-        "pre_tokenizer": {"type": "Split", "pattern": {"String": " "}, "behavior": "MergedWithPrevious", "invert": False},
+        "pre_tokenizer": split,
         "post_processor": None,
         "decoder": {"type": "Sequence", "decoders": [restore_spaces, {"type": "ByteFallback"}, {"type": "Fuse"}]},
         "model": {
