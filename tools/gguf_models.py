@@ -107,7 +107,10 @@ CASES: dict[str, tuple[str, str, Config]] = {
             "num_kv_shared_layers": 0,
             "hidden_size_per_layer_input": 0,
             "tie_word_embeddings": False,
-            "rope_parameters": {FULL: YARN | {"rope_theta": 300.0}, SLIDING: {"rope_type": "default", "rope_theta": 20.0}},
+            "rope_parameters": {
+                FULL: YARN | {"rope_theta": 300.0},
+                SLIDING: {"rope_type": "default", "rope_theta": 20.0},
+            },
         },
     ),
     "olmo2": ("olmo2", "dbrx", {}),

@@ -36,8 +36,9 @@ class LlamaQuantizeSystemTest {
     @TempDir
     private Path folder;
 
+    /** The test changes the number of layers, and EXAONE 4 with a window must have 64. */
     static Stream<String> families() {
-        return LlamaCppSystemTest.families();
+        return LlamaCppSystemTest.families().filter(keys -> !keys.contains("\"exaone4\", \"num_hidden_layers\": 64"));
     }
 
     @ParameterizedTest
