@@ -38,6 +38,7 @@ def arguments():
     parser.add_argument("--micro", type=int, default=4, help="rows of a forward pass")
     parser.add_argument("--batch", type=int, default=32, help="rows of a step")
     parser.add_argument("--lora", type=int, default=0, help="rank of an adapter that peft trains; 0: all weights")
+    parser.add_argument("--dtype", default="float32", choices=["float32", "bfloat16"], help="type of the weights")
     return parser.parse_args()
 
 
@@ -53,7 +54,7 @@ def load(a):
     # models with mixtures come with their own modelling file, which steel export wrote;
     # sft may be given a downloaded model, whose code is never run
     return transformers.AutoModelForCausalLM.from_pretrained(
-        a.model, trust_remote_code=a.case != "sft", torch_dtype=torch.float32
+        a.model, trust_remote_code=a.case != "sft", torch_dtype=getattr(torch, a.dtype)
     ).eval()
 
 
@@ -149,7 +150,7 @@ def tune(a):
                 length = len(row["ids"])
                 ids[i, :length], labels[i, :length] = torch.tensor(row["ids"]), torch.tensor(row["labels"])
                 mask[i, :length] = 1
-            logits = model(input_ids=ids, attention_mask=mask, use_cache=False).logits
+            logits = model(input_ids=ids, attention_mask=mask, use_cache=False).logits.float()
             loss = F.cross_entropy(logits[:, :-1].flatten(0, 1), labels[:, 1:].flatten(), reduction="sum") / count
             loss.backward()
             total += loss.item()

@@ -9,6 +9,7 @@ import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.tensor.GpuSetup;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.HubArguments;
@@ -438,6 +439,10 @@ public final class BenchCommand implements Runnable {
                                     + " with padding, and with one chat at a time.")
                     boolean packed,
             @Option(
+                            names = "--bf16",
+                            description = "With --model: train in bf16-mixed. The baseline loads the model in bf16.")
+                    boolean bf16,
+            @Option(
                             names = "--steps",
                             paramLabel = "N",
                             defaultValue = "2",
@@ -448,6 +453,9 @@ public final class BenchCommand implements Runnable {
         Path steel = BenchRunner.home().resolve("steel");
         if (rank < 0 || (rank > 0 && pretrained == null)) {
             throw new CommandFailure(CommandFailure.USAGE, "--lora takes a positive rank, and needs --model");
+        }
+        if (bf16 && pretrained == null) {
+            throw new CommandFailure(CommandFailure.USAGE, "--bf16 needs --model");
         }
         if (length != 0 && pretrained == null) {
             throw new CommandFailure(CommandFailure.USAGE, "--seq needs --model");
@@ -470,6 +478,7 @@ public final class BenchCommand implements Runnable {
                             rank,
                             length,
                             packed,
+                            bf16 ? TrainSpec.Precision.BF16_MIXED : TrainSpec.Precision.FP32,
                             threads,
                             steps,
                             transformers,

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.TrainSpec;
 
 /**
  * Runs the fine-tuning benchmarks with real processes.
@@ -41,7 +42,17 @@ class TuningBenchSystemTest {
     void shouldCompareMeasurementsWithThePlannersEstimates() throws IOException {
         RandomModelExport.write(TINY, dir);
         JsonNode report = new ModelTuningBench(
-                        TestLauncher.write(dir, 0), dir.resolve("model"), 0, 0, false, 1, 1, null, 1, line -> {})
+                        TestLauncher.write(dir, 0),
+                        dir.resolve("model"),
+                        0,
+                        0,
+                        false,
+                        TrainSpec.Precision.FP32,
+                        1,
+                        1,
+                        null,
+                        1,
+                        line -> {})
                 .run(dir);
 
         assertThat(report.at("/steel/tokens_per_second").asDouble()).isPositive();
@@ -56,18 +67,39 @@ class TuningBenchSystemTest {
     void shouldMeasureLoraOnExamplesOfOneLength() throws IOException {
         RandomModelExport.write(TINY, dir);
         JsonNode report = new ModelTuningBench(
-                        TestLauncher.write(dir, 0), dir.resolve("model"), 2, 200, false, 1, 1, null, 1, line -> {})
+                        TestLauncher.write(dir, 0),
+                        dir.resolve("model"),
+                        2,
+                        200,
+                        false,
+                        TrainSpec.Precision.BF16_MIXED,
+                        1,
+                        1,
+                        null,
+                        1,
+                        line -> {})
                 .run(dir);
 
         assertThat(report.path("examples_per_step").asInt()).isEqualTo(2);
         assertThat(report.path("tokens_per_step").asInt()).isEqualTo(400);
+        assertThat(dir.resolve("sft.yaml")).content().contains("precision: bf16-mixed");
     }
 
     @Test
     void shouldPackTheChatsOfAStepIntoOneRow() throws IOException {
         RandomModelExport.write(TINY.toBuilder().maxPositions(4096).build(), dir);
         JsonNode report = new ModelTuningBench(
-                        TestLauncher.write(dir, 0), dir.resolve("model"), 2, 0, true, 1, 2, null, 1, line -> {})
+                        TestLauncher.write(dir, 0),
+                        dir.resolve("model"),
+                        2,
+                        0,
+                        true,
+                        TrainSpec.Precision.FP32,
+                        1,
+                        2,
+                        null,
+                        1,
+                        line -> {})
                 .run(dir);
 
         List<String> ofBaseline = Files.readAllLines(dir.resolve("rows.jsonl"));

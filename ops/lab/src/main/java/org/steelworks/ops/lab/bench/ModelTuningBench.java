@@ -14,9 +14,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.steelworks.core.spec.TrainSpec;
 
 /**
- * Benchmarks fp32 SFT of a pretrained model with {@code steel train}. Compares it with a transformers loop that has the
+ * Benchmarks SFT of a pretrained model with {@code steel train}. Compares it with a transformers loop that has the
  * same rows, padding, batch size, gradient accumulation and threads, and with the prediction of {@code steel plan}.
  *
  * @param model a Hugging Face folder
@@ -25,6 +26,7 @@ import java.util.stream.Collectors;
  * @param length the number of tokens in every example; 0 for short chats of different lengths
  * @param packed whether every step has the same chats, which we pack into one row. The baseline cannot keep packed
  *     examples apart in every family, so it runs once with padding, and once with each chat by itself.
+ * @param precision with {@code bf16-mixed}, the baseline loads the model in bf16
  * @param steps the number of timed steps, after one warm-up step
  * @param baseline {@code bench/model_baseline.py}; null for none
  */
@@ -34,6 +36,7 @@ public record ModelTuningBench(
         int loraRank,
         int length,
         boolean packed,
+        TrainSpec.Precision precision,
         int threads,
         int steps,
         TorchBaseline baseline,
@@ -121,7 +124,8 @@ public record ModelTuningBench(
 
     private Sample baselineSample(Path rows, long tokens, int microBatch, double firstLoss, Path folder)
             throws IOException {
-        JsonNode measured = baseline.runSft(model, loraRank, rows, threads, microBatch, batch(), firstLoss, folder);
+        JsonNode measured =
+                baseline.runSft(model, loraRank, precision, rows, threads, microBatch, batch(), firstLoss, folder);
         double peakMib = measured.path("peak_rss_mb").asDouble();
         return new Sample(tokens / measured.path("seconds").asDouble(), peakMib, peakMib, Double.NaN);
     }
@@ -142,6 +146,7 @@ public record ModelTuningBench(
         report.put("bench", "sft")
                 .put("model", model.toString())
                 .put("threads", threads)
+                .put("precision", precision.key())
                 .put("pairs", repetitions);
         report.put("parameters", plan.path("parameters").asLong());
         if (loraRank > 0) {
@@ -242,7 +247,7 @@ public record ModelTuningBench(
                   global_batch: %d
                   micro_batch: %d
                   accumulate: %d
-                  precision: fp32
+                  precision: %s
                   optimizer: {lr: 1.0e-5, weight_decay: 0.0}
                   schedule: {name: constant, warmup_steps: 0}
                 """
@@ -255,7 +260,8 @@ public record ModelTuningBench(
                                 steps + 1,
                                 oneRow ? 1 : batch(),
                                 oneRow ? 1 : microBatch(),
-                                oneRow ? 1 : MICRO_BATCHES));
+                                oneRow ? 1 : MICRO_BATCHES,
+                                precision.key()));
     }
 
     /**

@@ -24,6 +24,9 @@ public record TorchBaseline(String python, Path script) {
     /** Both first-step losses use the same weights and rows in fp32, so only the summation order differs. */
     private static final double LOSS_TOLERANCE = 1e-3;
 
+    /** In bf16, the baseline also rounds the residual stream and the logits. This is two such roundings of the loss. */
+    private static final double BF16_LOSS_TOLERANCE = 0x1p-7;
+
     public TorchBaseline {
         if (!Files.isReadable(script)) {
             throw new BenchFailure("the baseline script " + script + " cannot be read: name another with --script");
@@ -119,15 +122,25 @@ public record TorchBaseline(String python, Path script) {
      * @throws BenchFailure if the baseline's first loss differs
      */
     JsonNode runSft(
-            Path model, int loraRank, Path rows, int threads, int microBatch, int batch, double firstLoss, Path folder)
+            Path model,
+            int loraRank,
+            TrainSpec.Precision precision,
+            Path rows,
+            int threads,
+            int microBatch,
+            int batch,
+            double firstLoss,
+            Path folder)
             throws IOException {
         List<String> arguments = new ArrayList<>(List.of("--case", "sft", "--rows", rows.toString()));
         arguments.addAll(List.of("--model", model.toAbsolutePath().toString(), "--threads", Integer.toString(threads)));
         arguments.addAll(List.of("--micro", Integer.toString(microBatch), "--batch", Integer.toString(batch)));
         arguments.addAll(List.of("--lora", Integer.toString(loraRank)));
+        boolean isBf16 = precision == TrainSpec.Precision.BF16_MIXED;
+        arguments.addAll(List.of("--dtype", isBf16 ? "bfloat16" : "float32"));
         JsonNode measured = run(arguments, offlineEnvironment(folder), folder);
         double theirLoss = measured.path("first_loss").asDouble();
-        if (!(Math.abs(theirLoss - firstLoss) < LOSS_TOLERANCE)) {
+        if (!(Math.abs(theirLoss - firstLoss) < (isBf16 ? BF16_LOSS_TOLERANCE * firstLoss : LOSS_TOLERANCE))) {
             throw new BenchFailure("the first step's loss is " + firstLoss + " here and " + theirLoss
                     + " with transformers: they did not do the same training, so their rates cannot be compared");
         }

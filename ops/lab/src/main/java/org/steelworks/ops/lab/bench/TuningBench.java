@@ -11,6 +11,7 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.TrainSpec;
 
 /**
  * Benchmarks SFT with and without packing, on examples that average a quarter of a row. The baseline is a transformers
@@ -144,6 +145,7 @@ public record TuningBench(
         JsonNode measured = baseline.runSft(
                 folder.resolve("model"),
                 0,
+                TrainSpec.Precision.FP32,
                 folder.resolve("rows.jsonl"),
                 threads,
                 MICRO_BATCH,
