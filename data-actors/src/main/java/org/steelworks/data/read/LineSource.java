@@ -9,7 +9,7 @@ import java.util.List;
 import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RecordSource;
-import org.steelworks.text.bytes.EightBytes;
+import org.steelworks.text.EightBytes;
 
 /**
  * Reads the lines of a stream in bounded memory. A line ends at LF, CR or CR LF. Reading stops at the first record

@@ -3,7 +3,6 @@ package org.steelworks.text;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
-import org.steelworks.text.bytes.EightBytes;
 
 /** Decodes UTF-8, and rejects invalid bytes instead of replacing them. */
 public final class StrictUtf8 {

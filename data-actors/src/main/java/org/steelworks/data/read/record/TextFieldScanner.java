@@ -3,9 +3,9 @@ package org.steelworks.data.read.record;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
+import org.steelworks.text.EightBytes;
 import org.steelworks.text.StrictUtf8;
 import org.steelworks.text.bpe.Utf8;
-import org.steelworks.text.bytes.EightBytes;
 
 /**
  * Copies the text of a JSON record as UTF-8, without building a tree or a string. It accepts only a valid JSON object

@@ -5,7 +5,7 @@ import com.ibm.icu.lang.UProperty;
 import java.util.ArrayList;
 import java.util.List;
 import org.agrona.collections.Int2IntHashMap;
-import org.steelworks.text.bytes.EightBytes;
+import org.steelworks.text.EightBytes;
 
 /**
  * Finds added tokens by leftmost-longest matching. Whitespace stripping follows Hugging Face's library. As in that

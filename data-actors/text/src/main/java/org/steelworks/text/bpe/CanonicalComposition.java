@@ -5,7 +5,7 @@ import com.ibm.icu.text.Normalizer2;
 import com.ibm.icu.util.VersionInfo;
 import java.util.Arrays;
 import java.util.TreeMap;
-import org.steelworks.text.bytes.EightBytes;
+import org.steelworks.text.EightBytes;
 
 /**
  * NFC normalization that matches Hugging Face tokenizers, which uses Unicode 9. Newer characters are unchanged, and

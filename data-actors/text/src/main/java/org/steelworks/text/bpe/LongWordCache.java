@@ -1,7 +1,7 @@
 package org.steelworks.text.bpe;
 
 import java.util.Arrays;
-import org.steelworks.text.bytes.EightBytes;
+import org.steelworks.text.EightBytes;
 
 /**
  * A bounded cache of the token IDs of pieces that are too long for the {@link WordCache}, such as indentation and ruled

@@ -1,6 +1,6 @@
 package org.steelworks.text.bpe;
 
-import org.steelworks.text.bytes.EightBytes;
+import org.steelworks.text.EightBytes;
 
 /**
  * Cuts a text into segments whose IDs do not depend on the text around them. It cuts only where two adjacent bytes

@@ -1,7 +1,7 @@
 package org.steelworks.text.bpe;
 
 import java.nio.charset.StandardCharsets;
-import org.steelworks.text.bytes.EightBytes;
+import org.steelworks.text.EightBytes;
 
 /** Helpers for code points in UTF-8 byte arrays. The input must be valid unless stated otherwise. */
 public final class Utf8 {

@@ -1,6 +1,6 @@
 package org.steelworks.text.bpe;
 
-import org.steelworks.text.bytes.EightBytes;
+import org.steelworks.text.EightBytes;
 
 /**
  * A bounded cache of the token IDs of short texts. The key holds the text's bytes, length and kind, so a hit is always

@@ -1,4 +1,4 @@
-package org.steelworks.text.bytes;
+package org.steelworks.text;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
