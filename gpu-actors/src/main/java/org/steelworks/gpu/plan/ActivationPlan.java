@@ -21,7 +21,7 @@ final class ActivationPlan {
     private static final int BF16 = 2;
 
     /**
-     * On a CPU, the product of a chunk copies the LM head into another layout. The allowance for fragmentation covers
+     * On a CPU, the fp32 product of a chunk copies the LM head into another layout. The allowance for fragmentation covers
      * the copy of a head up to this size.
      */
     private static final long LARGE_HEAD_BYTES = 1L << 28;
@@ -174,7 +174,8 @@ final class ActivationPlan {
     /** The head's bytes: its input, norm and gradient, and one chunk. */
     private long lmHeadBytes() {
         long headBytes = d * spec.vocabSize() * FP32;
-        return tokens * d * FP32 * 3 + chunkBytes() + (onCpu() && headBytes > LARGE_HEAD_BYTES ? headBytes : 0);
+        boolean copiesHead = onCpu() && (matmulBytes == FP32 || upcastsMatmuls);
+        return tokens * d * FP32 * 3 + chunkBytes() + (copiesHead && headBytes > LARGE_HEAD_BYTES ? headBytes : 0);
     }
 
     private boolean onCpu() {

@@ -82,6 +82,19 @@ class MemoryPlanTest {
     }
 
     @Test
+    void nativeBf16ProductsNeedNoCopyOfTheHead() {
+        TrainSpec train = trainSpec(TrainSpec.Precision.BF16_MIXED, 0);
+        long[] activations = IntStream.of(1 << 22, (1 << 22) + 1)
+                .mapToObj(rows -> ParameterTable.of(
+                        TinyModels.withAllCores().toBuilder().vocabSize(rows).build()))
+                .mapToLong(large ->
+                        MemoryPlan.of(large, train, 1, 1, 8, null, 256, false).activations())
+                .toArray();
+
+        assertThat(activations[1] - activations[0]).isBetween(0L, 1024L);
+    }
+
+    @Test
     void twoGpuWorkersEachCountHalfOfTheirSharedWeights() {
         TrainSpec onGpu = trainSpec(TrainSpec.Precision.FP32, 0, TrainSpec.Device.CUDA);
 
