@@ -343,7 +343,8 @@ def random_case(family: str, rng: random.Random) -> tuple[str, Config]:
 def weights(name: str, count: int, gain: float = 1) -> torch.Tensor:
     """Uniform within 0.25 of a mean, from a linear congruential generator that is seeded by the name.
 
-    The mean is `gain` for norms and layer scalars. It is -4 for the first layer's A_log, so that its memory decays slowly.
+    The mean is `gain` for norms and layer scalars. It is -4 for the first layer's A_log, so that its memory
+    decays slowly.
     """
     mean = gain if name.endswith(("norm.weight", "layer_scalar")) else -4 if name.endswith("0.linear_attn.A_log") else 0
     state = zlib.crc32(name.encode())
