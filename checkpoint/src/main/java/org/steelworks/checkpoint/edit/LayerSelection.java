@@ -13,6 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.model.FlatVector;
@@ -96,7 +97,7 @@ public final class LayerSelection {
     }
 
     /** Null if no reader remains. */
-    private BlockSpec.SharedKeys sharedKeys(ModelSpec model, List<Integer> kept) {
+    private BlockSpec.@Nullable SharedKeys sharedKeys(ModelSpec model, List<Integer> kept) {
         List<Integer> readers = kept.stream().filter(model::readsKeys).toList();
         for (int reader : readers) {
             int source = model.keySource(reader);
@@ -109,7 +110,8 @@ public final class LayerSelection {
         return readers.isEmpty()
                 ? null
                 : new BlockSpec.SharedKeys(
-                        readers.size(), model.blocks().sharedKeys().widensMlp());
+                        readers.size(),
+                        Objects.requireNonNull(model.blocks().sharedKeys()).widensMlp());
     }
 
     /** Returns the weights of {@link #apply(ModelSpec)}, given those of the whole model. */

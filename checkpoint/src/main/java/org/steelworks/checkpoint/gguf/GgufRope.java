@@ -158,7 +158,7 @@ record GgufRope(ModelSpec spec, GgufMapping mapping) {
     }
 
     private boolean rotates(int layer) {
-        return mapping.has(Feature.ROPE_FOLLOWS_WINDOWS) && spec.hasLayer(LayerType.SLIDING_ATTENTION)
+        return (mapping.has(Feature.ROPE_FOLLOWS_WINDOWS) && spec.hasLayer(LayerType.SLIDING_ATTENTION))
                 ? spec.layerType(layer) == LayerType.SLIDING_ATTENTION
                 : mapping.rotates(layer);
     }

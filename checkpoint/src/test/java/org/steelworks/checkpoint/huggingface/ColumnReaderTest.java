@@ -16,7 +16,7 @@ class ColumnReaderTest {
     private long reads;
 
     private static byte at(long offset) {
-        return (byte) (offset * 0x9E3779B97F4A7C15L >>> 56);
+        return (byte) ((offset * 0x9E3779B97F4A7C15L) >>> 56);
     }
 
     private void fill(long offset, ByteBuffer out) {

@@ -22,7 +22,7 @@ record SimEpisode(long policy, LongSupplier outside) implements ReplyRecord.Play
     private long tokens(long replies) {
         long tokens = 0;
         for (int turn = 0; turn < TURNS; turn++) {
-            long earlierReplies = replies & ((1L << BITS_PER_REPLY * turn) - 1);
+            long earlierReplies = replies & ((1L << (BITS_PER_REPLY * turn)) - 1);
             tokens = 2 * tokens + (SimValues.mix(policy + 31 * earlierReplies + turn) & 1);
         }
         return tokens;

@@ -8,6 +8,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.TensorScope;
 
@@ -28,7 +29,8 @@ public final class CublasVariable {
     private static final ReadWriteLock LAUNCHES = new ReentrantReadWriteLock(true);
 
     /** The environment refers to this text, so it is never freed. Null until it is needed. */
-    private static Pointer entry;
+    @SuppressWarnings("NonFinalStaticField")
+    private static @Nullable Pointer entry;
 
     private final KernelLibrary gpu;
     private boolean hasWorkspace;

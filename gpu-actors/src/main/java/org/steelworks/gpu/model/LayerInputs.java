@@ -16,7 +16,7 @@ final class LayerInputs {
     private final DeviceTensor factors;
     private final List<DeviceTensor> layouts;
 
-    /** @param layouts the kernels' {@code layout} of each layer */
+    /** @param layouts the layout of each layer, as the kernels take it */
     LayerInputs(KernelLibrary library, WeightCast weightCast, DeviceTensor factors, List<DeviceTensor> layouts) {
         this.library = library;
         this.weightCast = weightCast;

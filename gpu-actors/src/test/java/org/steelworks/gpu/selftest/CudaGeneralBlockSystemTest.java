@@ -115,7 +115,7 @@ class CudaGeneralBlockSystemTest {
         long planned = DevicePlan.of(table, train, 1, length, sft, length, 0).activations();
         // One token in a hundred starts an example.
         int[] examples = new Random(1)
-                .ints(rows * length, 0, 100)
+                .ints((long) rows * length, 0, 100)
                 .map(id -> id == 0 ? MarkedToken.withExampleStart(id) : MarkedToken.target(id))
                 .toArray();
         MicroBatch batch = packed

@@ -63,7 +63,7 @@ final class LongWordCache {
 
     private static int slot(byte[] text, int from, int to) {
         int last = to - Long.BYTES;
-        long hash = to - from;
+        long hash = (long) to - from;
         for (int at = from; at < last; at += Long.BYTES) {
             hash = Long.rotateLeft((hash ^ EightBytes.get(text, at)) * 0x9E3779B97F4A7C15L, 29);
         }

@@ -156,10 +156,10 @@ class BpeEncoderTest {
         merge("a", "b");
         String letters = "abcdefghijklmnop";
         for (char left : (" " + letters).replace(' ', 'Ġ').toCharArray()) {
-            for (char right : letters.toCharArray()) {
+            for (int right = 0; right < letters.length(); right++) {
                 vocabulary.put(
                         "z" + left, vocabulary.id("z" + left) < 0 ? vocabulary.size() : vocabulary.id("z" + left));
-                merge("z" + left, String.valueOf(right));
+                merge("z" + left, letters.substring(right, right + 1));
             }
         }
         BpeEncoder encoder = encoder();

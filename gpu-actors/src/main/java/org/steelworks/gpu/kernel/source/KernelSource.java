@@ -113,7 +113,7 @@ public final class KernelSource {
      * with that prefix, where there is one.
      */
     public KernelSource withRedirectedCopies(String prefix, Collection<String> names) {
-        SortedMap<String, String> originals = kernels();
+        Map<String, String> originals = kernels();
         SortedMap<String, String> kernels = new TreeMap<>(originals);
         for (String name : names.stream().filter(originals::containsKey).toList()) {
             String text = CALL.matcher(originals.get(name))

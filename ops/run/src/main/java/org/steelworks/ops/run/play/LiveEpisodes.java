@@ -34,12 +34,6 @@ public final class LiveEpisodes implements EpisodeRunner {
     /** Even if the model generates one sequence at a time, the environment can answer several at once. */
     private static final int MIN_BATCH = 8;
 
-    private static final Runnable UNLESS_INTERRUPTED = () -> {
-        if (Thread.currentThread().isInterrupted()) {
-            throw new ComputeCancelled("the environment's reply");
-        }
-    };
-
     private final Set<Integer> stopIds;
     private final Consumer<String> messages;
     private final Environment environment;
@@ -98,7 +92,7 @@ public final class LiveEpisodes implements EpisodeRunner {
      */
     public static int capacity(EnvironmentSpec spec, int wanted, Consumer<String> messages) {
         try (Environment asked = connect(spec, messages)) {
-            return asked.capacity(wanted, UNLESS_INTERRUPTED);
+            return asked.capacity(wanted, LiveEpisodes::cancelIfInterrupted);
         }
     }
 
@@ -109,7 +103,7 @@ public final class LiveEpisodes implements EpisodeRunner {
 
     private int batchSize(int wanted) {
         if (batchSize == 0) {
-            batchSize = environment.capacity(wanted, UNLESS_INTERRUPTED);
+            batchSize = environment.capacity(wanted, LiveEpisodes::cancelIfInterrupted);
             if (batchSize < wanted) {
                 messages.accept("The environment holds " + batchSize + (batchSize == 1 ? " episode" : " episodes")
                         + " at a time. With a max_concurrent_envs of " + wanted + ", the model would generate faster");
@@ -143,7 +137,7 @@ public final class LiveEpisodes implements EpisodeRunner {
             @Override
             public void close() {}
         };
-        return play(starts, environment.capacity(MIN_BATCH, UNLESS_INTERRUPTED), batch -> silent);
+        return play(starts, environment.capacity(MIN_BATCH, LiveEpisodes::cancelIfInterrupted), batch -> silent);
     }
 
     private List<Episode> play(List<EpisodeStart> starts, int size, Function<List<EpisodeStart>, Policy> policy) {
@@ -153,7 +147,7 @@ public final class LiveEpisodes implements EpisodeRunner {
             List<EpisodePlayer.Task> tasks = batch.stream()
                     .map(start -> new EpisodePlayer.Task(start.seed(), start.row(), 1))
                     .toList();
-            player.playLive(tasks, policy.apply(batch), UNLESS_INTERRUPTED)
+            player.playLive(tasks, policy.apply(batch), LiveEpisodes::cancelIfInterrupted)
                     .result()
                     .forEach(episodes::addAll);
             printWarnings();
@@ -170,7 +164,7 @@ public final class LiveEpisodes implements EpisodeRunner {
 
     @Override
     public void finish() {
-        scorer.finish(UNLESS_INTERRUPTED);
+        scorer.finish(LiveEpisodes::cancelIfInterrupted);
         printWarnings();
         if (hasPlayed && !hasReward) {
             messages.accept(
@@ -181,5 +175,11 @@ public final class LiveEpisodes implements EpisodeRunner {
     @Override
     public void close() {
         scorer.close();
+    }
+
+    private static void cancelIfInterrupted() {
+        if (Thread.currentThread().isInterrupted()) {
+            throw new ComputeCancelled("the environment's reply");
+        }
     }
 }

@@ -53,7 +53,10 @@ class ChatEpisodeFormatTest {
     @TempDir
     Path folder;
 
+    @SuppressWarnings("NullAway.Init") // Each test opens its own format.
     private Tokenizer tokenizer;
+
+    @SuppressWarnings("NullAway.Init")
     private EpisodeFormat format;
 
     static List<Named<JsonNode>> cases() throws IOException {

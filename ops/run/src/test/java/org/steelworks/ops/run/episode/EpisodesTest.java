@@ -12,6 +12,7 @@ import java.util.Random;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.reason.Reason;
@@ -31,13 +32,12 @@ import org.steelworks.text.chat.ParsedAnswer;
 /** Plays episodes whose tokens are characters. A turn ends with a full stop, and each capital letter in it is a call. */
 class EpisodesTest {
     private static final String ROW = "{\"reset\": {\"level\": 2}}";
-    private static final Runnable NOTHING = () -> {};
 
     private final World world = new World();
     private int turns = 4;
     private int newTokens = 40;
     private EnvironmentSpec.Total total = EnvironmentSpec.Total.SUM;
-    private EpisodeJudge judge;
+    private @Nullable EpisodeJudge judge;
 
     @Test
     void shouldTrainOnlyTheModelsTurnsAndEndAtAnAnswerWithoutACall() {
@@ -105,7 +105,7 @@ class EpisodesTest {
     @Test
     void shouldRecordOnlyTheStartOfAReplyThatCannotFit() {
         ReplyRecord.Played<List<List<Episode>>> played =
-                episodes().playLive(List.of(new Task(7, ROW, 1)), policy(1, "H.|never."), NOTHING);
+                episodes().playLive(List.of(new Task(7, ROW, 1)), policy(1, "H.|never."), () -> {});
 
         assertThat(played.entry())
                 .hasSizeBetween(
@@ -133,7 +133,7 @@ class EpisodesTest {
         world.observation = "é\n\ud83d";
         List<Task> tasks = Collections.nCopies(5, new Task(7, ROW, 2));
         ReplyRecord.Played<List<List<Episode>>> played =
-                episodes().playLive(tasks, policy(2, "R.|RR.|so.", "R.|D."), NOTHING);
+                episodes().playLive(tasks, policy(2, "R.|RR.|so.", "R.|D."), () -> {});
         assertThat(world.attempts).as("attempts of two, two and one task").isEqualTo(3);
         assertThat(played.entry()).matches("[ -~]+");
         judge = (episodes, onProgress) -> {
@@ -141,20 +141,20 @@ class EpisodesTest {
         };
 
         assertThat(episodes()
-                        .repeat(played.entry(), tasks, policy(2, "R.|RR.|so.", "R.|D."), NOTHING)
+                        .repeat(played.entry(), tasks, policy(2, "R.|RR.|so.", "R.|D."), () -> {})
                         .orElseThrow())
                 .usingRecursiveComparison()
                 .isEqualTo(played.result());
-        assertThat(episodes().repeat(played.entry(), tasks, policy(2, "R.|RR.|no.", "R.|D."), NOTHING))
+        assertThat(episodes().repeat(played.entry(), tasks, policy(2, "R.|RR.|no.", "R.|D."), () -> {}))
                 .isEmpty();
-        assertThat(episodes().repeat(played.entry(), tasks, policy(2, "R.|RR.|so.", "so."), NOTHING))
+        assertThat(episodes().repeat(played.entry(), tasks, policy(2, "R.|RR.|so.", "so."), () -> {}))
                 .isEmpty();
         assertThat(world.attempts).isEqualTo(3);
     }
 
     private List<Episode> play(String... scripts) {
         return episodes()
-                .playLive(List.of(new Task(7, ROW, scripts.length)), policy(1, scripts), NOTHING)
+                .playLive(List.of(new Task(7, ROW, scripts.length)), policy(1, scripts), () -> {})
                 .result()
                 .get(0);
     }
@@ -260,7 +260,7 @@ class EpisodesTest {
     private static final class World implements Environment {
         boolean hasTools = true;
         String observation = "go";
-        List<Start> starts;
+        List<Start> starts = List.of();
         int attempts;
 
         @Override

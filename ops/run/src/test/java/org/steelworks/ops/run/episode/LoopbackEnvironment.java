@@ -49,7 +49,10 @@ public final class LoopbackEnvironment implements AutoCloseable {
     private final AtomicInteger pings = new AtomicInteger();
     private final AtomicInteger pongs = new AtomicInteger();
     private volatile ServerSocket listener;
+
+    @SuppressWarnings("NullAway.Init") // It starts with the listener.
     private volatile Thread acceptor;
+
     private volatile int capacity = Integer.MAX_VALUE;
     private volatile Duration longestDelay = Duration.ZERO;
     private volatile Function<JsonNode, Fault> faults = message -> Fault.NONE;
