@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.steelworks.core.job.JobState;
 import org.steelworks.data.finetune.row.InputReport;
-import org.steelworks.ops.workflow.text.DisplayWidth;
+import org.steelworks.ops.platform.text.DisplayWidth;
 
 /** A text table whose columns are aligned by terminal display width. The last column is not padded. */
 public final class ClusterTable {

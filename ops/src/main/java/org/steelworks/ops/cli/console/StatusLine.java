@@ -3,7 +3,7 @@ package org.steelworks.ops.cli.console;
 import java.io.PrintWriter;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.steelworks.ops.workflow.text.DisplayWidth;
+import org.steelworks.ops.platform.text.DisplayWidth;
 import org.steelworks.ops.workflow.text.FittedLine;
 
 /**

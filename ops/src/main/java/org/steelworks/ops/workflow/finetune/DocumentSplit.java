@@ -8,15 +8,12 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
@@ -30,7 +27,6 @@ import org.steelworks.data.pack.PackSpec;
 import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.ops.workflow.quickstart.HeldOutText;
-import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -50,9 +46,6 @@ record DocumentSplit(Path folder, long droppedCount) {
 
     /** The minimum corpus size, which is about ten short sequences. */
     private static final long MIN_CORPUS_BYTES = 2_500;
-
-    private static final int MAX_PROMPT_CHARS = 80;
-    private static final int PASSAGE_CHARS = 1_000;
 
     record Shards(ShardIndex train, ShardIndex heldOut) {}
 
@@ -173,38 +166,5 @@ record DocumentSplit(Path folder, long droppedCount) {
                 Runtime.getRuntime().availableProcessors(),
                 padId);
         return PackRun.run(spec, progress -> {}).index();
-    }
-
-    /**
-     * Splits the first passage of each held-out document into a prompt (its first characters) and a reference
-     * continuation. If there are too few documents to show, their next passages follow.
-     */
-    static List<ExampleSplit.Question> completionPrompts(Path folder) throws IOException {
-        List<ExampleSplit.Question> completionPrompts = new ArrayList<>();
-        Queue<String> texts = new ArrayDeque<>();
-        for (String line : Files.readAllLines(folder.resolve(ExampleSplit.HELD_OUT))) {
-            texts.add(JSON.readTree(line).path("text").asText());
-        }
-        while (!texts.isEmpty()) {
-            String text = texts.remove().strip();
-            if (text.codePointCount(0, text.length()) > PASSAGE_CHARS) {
-                int limit = text.offsetByCodePoints(0, PASSAGE_CHARS);
-                int lineEnd = text.lastIndexOf('\n', limit);
-                int end = lineEnd > limit / 2 ? lineEnd : limit;
-                if (completionPrompts.size() + 1 + texts.size() < HeldOutAnswers.DISPLAY_COUNT) {
-                    texts.add(text.substring(end));
-                }
-                text = text.substring(0, end);
-            }
-            int splitIndex =
-                    text.offsetByCodePoints(0, Math.min(MAX_PROMPT_CHARS, text.codePointCount(0, text.length()) / 2));
-            int space = text.lastIndexOf(' ', splitIndex);
-            splitIndex = space > splitIndex / 2 ? space : splitIndex;
-            if (splitIndex > 0) {
-                completionPrompts.add(new ExampleSplit.Question(
-                        List.of(new ChatMessage("user", text.substring(0, splitIndex))), text.substring(splitIndex)));
-            }
-        }
-        return completionPrompts;
     }
 }

@@ -22,8 +22,9 @@ import org.steelworks.ops.run.finetune.TuningExamples;
 import org.steelworks.ops.run.play.EpisodeSettings;
 import org.steelworks.ops.run.play.LiveEpisodes;
 import org.steelworks.ops.run.recipe.StartingModel;
+import org.steelworks.ops.run.report.EpisodeTrials;
+import org.steelworks.ops.run.report.HeldOutEpisodes;
 import org.steelworks.ops.workflow.finetune.episode.EpisodeLengthRule;
-import org.steelworks.ops.workflow.finetune.episode.HeldOutEpisodes;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Plans what depends on a run's environment: the size of a group, and the limits of an episode. Blocks on the network. */
@@ -79,7 +80,7 @@ final class EpisodePlanner {
     IntSummaryStatistics measurePrompts(RunSpec.Training run, List<String> files) throws IOException {
         List<EpisodeStart> starts = new ArrayList<>();
         for (String file : files) {
-            List<String> rows = new EpisodeTrials(reader.folder(), run).rows(file);
+            List<String> rows = new EpisodeTrials(reader.folder().split(), run).rows(file);
             Stream<Integer> longest = IntStream.range(0, rows.size())
                     .boxed()
                     .sorted(Comparator.comparingInt(row -> -rows.get(row).length()));

@@ -7,8 +7,6 @@ import java.util.Collections;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import org.steelworks.core.example.MarkedToken;
-import org.steelworks.core.spec.ExamplesSpec;
-import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExampleCounts;
 import org.steelworks.data.finetune.example.ExamplePreview;
@@ -33,7 +31,6 @@ record ExampleLengths(
         int sharedPrefix,
         List<String> firstExample,
         ExampleCounts counts) {
-    private static final int UNLIMITED = 1 << 28;
 
     /** @throws IllegalArgumentException if training would refuse the examples */
     static ExampleLengths of(RunSpec.Training run) throws IOException {
@@ -46,7 +43,7 @@ record ExampleLengths(
     }
 
     private static ExampleLengths measure(RunSpec.Training run, boolean mustBeTrainable) throws IOException {
-        RowsRequest request = unlimited(run, run.examples());
+        RowsRequest request = TuningExamples.unlimited(run, run.examples());
         List<Integer> lengths = new ArrayList<>();
         IntSummaryStatistics answers = new IntSummaryStatistics();
         List<String> first = new ArrayList<>();
@@ -79,42 +76,7 @@ record ExampleLengths(
         return new ExampleLengths(lengths, answers.getAverage(), counts.sharedPrefix(), first, rows);
     }
 
-    /** Returns the request that encodes examples as a run does, but at any length. */
-    static RowsRequest unlimited(RunSpec.Training run, ExamplesSpec examples) throws IOException {
-        RowsRequest limited = TuningExamples.request(run);
-        return new RowsRequest(
-                examples,
-                unlimited(limited.objective()),
-                UNLIMITED,
-                limited.tokenizer(),
-                limited.modelTemplate(),
-                limited.referenceAnswerRule(),
-                limited.vocabSize());
-    }
-
     double mean() {
         return sortedLengths.stream().mapToInt(Integer::intValue).average().orElseThrow();
-    }
-
-    private static ObjectiveSpec unlimited(ObjectiveSpec objective) {
-        if (!(objective.method() instanceof ObjectiveSpec.Grpo grpo)) {
-            return objective;
-        }
-        ObjectiveSpec.Grpo unlimitedGrpo = new ObjectiveSpec.Grpo(
-                grpo.completions(),
-                UNLIMITED,
-                1,
-                1,
-                1,
-                0,
-                0,
-                0,
-                false,
-                grpo.mean(),
-                grpo.reward(),
-                grpo.command(),
-                false,
-                false);
-        return new ObjectiveSpec(objective.sampleLength(), unlimitedGrpo);
     }
 }

@@ -15,13 +15,14 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
-import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.ops.run.export.ModelExporter;
-import org.steelworks.ops.workflow.finetune.episode.HeldOutEpisodes;
+import org.steelworks.ops.run.report.Baseline;
+import org.steelworks.ops.run.report.BestStep;
+import org.steelworks.ops.run.report.HeldOutQuestions;
+import org.steelworks.ops.run.report.RunRecord;
 import org.steelworks.ops.workflow.train.LocalDevices;
 import org.steelworks.ops.workflow.train.RecipeSteps;
-import org.steelworks.ops.workflow.train.RunRecord;
 import org.steelworks.ops.workflow.train.TimedTraining;
 
 /**
@@ -36,13 +37,9 @@ public final class Finetune {
     private final FinetuneConsole console;
     private final DoubleSupplier clock = clockFrom(0);
 
-    /** The starting model's answers, or null until {@link #beforeTraining}. */
-    private HeldOutAnswers before;
+    /** Null until {@link #beforeTraining}. */
+    private Baseline baseline;
 
-    /** With an environment, they take the place of the answers. */
-    private HeldOutEpisodes episodesBefore;
-
-    private Optional<HeldOutAnswers> teacher = Optional.empty();
     private List<String> resumeOverrides = List.of();
 
     /** @param workerSettings the recipe overrides derived from {@code --workers} and {@code --threads} */
@@ -144,19 +141,12 @@ public final class Finetune {
     }
 
     /** Downloads the models, lets them answer the held-out questions, and returns the recipe to train. */
-    public Recipe beforeTraining() throws IOException, InterruptedException {
+    public Recipe beforeTraining() throws IOException {
         steps().completeChange();
         Recipe recipe = readRecipe();
         console.download(recipe);
         RunSpec.Training run = recipe.training();
-        if (EpisodeTrials.appliesTo(run)) {
-            episodesBefore =
-                    new EpisodeTrials(folder, run).before(console, LocalDevices.forInference(run), request.seconds());
-            return recipe;
-        }
-        HeldOutQuestions questions = new HeldOutQuestions(folder, run);
-        before = questions.initialAnswers(console, LocalDevices.forInference(run), request.seconds());
-        teacher = questions.teacherAnswers(console, LocalDevices.forInference(run), before);
+        baseline = Baseline.measure(folder.split(), run, LocalDevices.forInference(run), request.seconds(), console);
         return recipe;
     }
 
@@ -188,24 +178,13 @@ public final class Finetune {
 
         Path model =
                 HeldOutQuestions.keepsFourBits(run, LocalDevices.forInference(run)) ? checkpoint(best) : folder.model();
-        FinetuneReport report = new FinetuneReport(run, best, compare(model, run, best), request.teacher());
+        FinetuneReport report = new FinetuneReport(run, baseline.compare(model, best), request.teacher());
         OutputFolder.publish(folder.summary(), report.json().toPrettyString() + "\n");
         return report;
     }
 
-    private HeldOutReport compare(Path model, RunSpec.Training run, BestStep best)
-            throws IOException, InterruptedException {
-        if (EpisodeTrials.appliesTo(run)) {
-            return new HeldOutReport.OfEpisodes(
-                    episodesBefore, new EpisodeTrials(folder, run).after(model, episodesBefore, console));
-        }
-        List<ExampleSplit.Question> questions = new HeldOutQuestions(folder, run).read();
-        HeldOutAnswers after = before.generateAfterTraining(model, run, questions);
-        return HeldOutReport.OfAnswers.of(run, BeforeAndAfter.of(best, run, questions, before, after, teacher));
-    }
-
     private Path checkpoint(BestStep best) throws IOException {
-        return best.step() == best.lastStep() ? folder.run() : console.localStep(best.name(folder.run()));
+        return console.localStep(best.model(folder.run()));
     }
 
     private void export(RunSpec.Training run, BestStep best) throws IOException {

@@ -7,15 +7,10 @@ import org.steelworks.core.hub.DataPart;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.ops.run.export.ModelExporter;
+import org.steelworks.ops.run.report.TrialConsole;
 
 /** Receives the messages of a fine-tuning, and does the downloads and replays that show their progress. */
-public interface FinetuneConsole {
-    /** Prints a choice or a warning. */
-    void println(String line);
-
-    /** Announces a slow step. A quiet command does not print it. */
-    void note(String line);
-
+public interface FinetuneConsole extends TrialConsole {
     /**
      * Reads a recipe and pins its hub names. Downloads no weights.
      *
@@ -32,9 +27,6 @@ public interface FinetuneConsole {
 
     /** Returns a folder with this part of a model, which may be on the hub. */
     Path localModel(Path model, HubPart part);
-
-    /** Returns a folder with the model of {@code RUN@STEP}, and any other path unchanged. */
-    Path localStep(Path model);
 
     /** Downloads the models and tokenizers that a recipe names. */
     void download(Recipe recipe);

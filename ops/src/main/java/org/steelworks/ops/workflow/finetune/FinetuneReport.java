@@ -11,33 +11,32 @@ import java.util.Optional;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.finetune.example.ExampleSplit;
+import org.steelworks.ops.run.report.Comparison;
 import org.steelworks.ops.workflow.text.ShellArgument;
 
 /** The result of a fine-tuning, for the terminal and for {@code summary.json}. */
 public final class FinetuneReport {
     private final RunSpec.Training run;
-    private final BestStep best;
-    private final HeldOutReport result;
+    private final Comparison result;
     private final String teacherName;
 
     /** @param teacherName the teacher as the user named it */
-    FinetuneReport(RunSpec.Training run, BestStep best, HeldOutReport result, String teacherName) {
+    FinetuneReport(RunSpec.Training run, Comparison result, String teacherName) {
         this.teacherName = teacherName;
         this.run = run;
-        this.best = best;
         this.result = result;
     }
 
     JsonNode json() {
         ObjectNode summary =
-                JsonNodeFactory.instance.objectNode().put("step", best.step()).put("steps", best.lastStep());
+                JsonNodeFactory.instance.objectNode().put("step", result.step()).put("steps", result.steps());
         run.train().distill().ifPresent(distill -> summary.putObject("distill")
                 .put("teacher", teacherName)
                 .put("weight", distill.weight())
                 .put("beta", distill.beta())
                 .put("temperature", distill.temperature())
                 .put("on_policy", distill.onPolicy()));
-        return summary.setAll(result.json());
+        return summary.setAll(result.measured());
     }
 
     /**
@@ -52,9 +51,9 @@ public final class FinetuneReport {
 
         lines.add("The model is in " + out.resolve("model") + ", and all measured answers are in "
                 + out.resolve("summary.json") + ".");
-        lines.add("It is step " + best.step() + " of " + best.lastStep()
-                + (Double.isNaN(best.score()) ? "" : ", which did best on the held-out data")
-                + ". For other exports, such as GGUF, give steel export " + best.name(out.resolve("run")));
+        lines.add("It is step " + result.step() + " of " + result.steps()
+                + (result.validated() ? ", which did best on the held-out data" : "")
+                + ". For other exports, such as GGUF, give steel export " + out.resolve("run") + "@" + result.step());
         if (result.hasClasses()) {
             lines.addAll(classHints(out, columnOptions));
         }
@@ -67,7 +66,7 @@ public final class FinetuneReport {
 
     /** Returns a warning if the model got worse. */
     public Optional<String> warning() {
-        return result.isWorse()
+        return result.worse()
                 ? Optional.of(String.format(
                         Locale.ROOT,
                         "warning: the model got worse on the held-out data. Check that the answers are consistent,"

@@ -11,6 +11,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.ops.run.report.HeldOutQuestions;
 
 /**
  * Chooses the fine-tuning hyperparameters from the model size, the data size, the machine's speed and the time budget.
@@ -19,8 +20,6 @@ import org.steelworks.core.spec.RunSpec;
  * @param choosesLayers false if the user has set the adapter's layers or the run's length
  */
 public record FinetuneRule(Model model, Data data, Method method, boolean choosesLayers) {
-    /** The fraction of the time budget for answering held-out prompts, once before and once after training. */
-    static final double EVAL_TIME_FRACTION = 0.03;
 
     private static final double USABLE_FRACTION = TimePlan.TARGET_FRACTION - ValidationPlan.TIME_FRACTION;
 
@@ -332,8 +331,9 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
         long maxSteps = maxSteps(shape);
         long usefulSteps = Math.min(data.hasEpisodes() ? MIN_ROLLOUT_STEPS : FinetuneDefaults.MIN_STEPS, maxSteps);
         // A larger budget also spends more on answers.
-        long usefulMinutes = (long) Math.ceil(
-                (usefulSteps * secondsPerStep + overheadSeconds) / (USABLE_FRACTION - 2 * EVAL_TIME_FRACTION) / 60);
+        long usefulMinutes = (long) Math.ceil((usefulSteps * secondsPerStep + overheadSeconds)
+                / (USABLE_FRACTION - 2 * HeldOutQuestions.TIME_FRACTION)
+                / 60);
         if (secondsPerStep > Math.max(seconds, budgetSeconds / 2)) {
             throw new IllegalArgumentException(format(
                     "one step takes about %.1f s, which does not fit into the time: give --minutes %d or"

@@ -5,7 +5,10 @@ import java.util.Optional;
 import java.util.function.DoubleSupplier;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.eval.inference.ModelDevice;
-import org.steelworks.ops.workflow.finetune.episode.HeldOutEpisodes;
+import org.steelworks.ops.run.report.EpisodeTrials;
+import org.steelworks.ops.run.report.HeldOutAnswers;
+import org.steelworks.ops.run.report.HeldOutEpisodes;
+import org.steelworks.ops.run.report.HeldOutQuestions;
 import org.steelworks.ops.workflow.train.LocalDevices;
 
 /** Lets the starting model and the teacher answer the held-out questions while a run is planned. */
@@ -29,7 +32,7 @@ final class ModelTrials {
 
     HeldOutAnswers initialAnswers(RunSpec.Training run) throws IOException {
         double start = clock.getAsDouble();
-        HeldOutAnswers answers = new HeldOutQuestions(reader.folder(), run)
+        HeldOutAnswers answers = new HeldOutQuestions(reader.folder().split(), run)
                 .initialAnswers(reader.console(), device(run), reader.request().seconds());
         answerSeconds += clock.getAsDouble() - start;
         return answers;
@@ -40,7 +43,7 @@ final class ModelTrials {
             reader.console().note("Playing held-out episodes with the starting model");
         }
         double start = clock.getAsDouble();
-        HeldOutEpisodes episodes = new EpisodeTrials(reader.folder(), run)
+        HeldOutEpisodes episodes = new EpisodeTrials(reader.folder().split(), run)
                 .before(reader.console(), device(run), reader.request().seconds());
         answerSeconds += clock.getAsDouble() - start;
         return episodes;
@@ -49,7 +52,7 @@ final class ModelTrials {
     /** Returns empty if this machine cannot try both models. */
     Optional<HeldOutAnswers> teacherAnswers(RunSpec.Training run) throws IOException {
         return canTry(run)
-                ? new HeldOutQuestions(reader.folder(), run)
+                ? new HeldOutQuestions(reader.folder().split(), run)
                         .teacherAnswers(reader.console(), device(run), initialAnswers(run))
                 : Optional.empty();
     }

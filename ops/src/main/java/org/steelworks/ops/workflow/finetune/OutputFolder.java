@@ -48,21 +48,6 @@ record OutputFolder(Path dir) {
         return split().resolve("start");
     }
 
-    /** The file with the initial model's answers to the held-out questions. */
-    Path initialAnswersFile() {
-        return split().resolve("before.json");
-    }
-
-    /** The file with the initial model's held-out episodes. */
-    Path initialEpisodesFile() {
-        return split().resolve("episodes.json");
-    }
-
-    /** The file with the teacher's answers to the same questions. */
-    Path teacherAnswersFile() {
-        return split().resolve("teacher.json");
-    }
-
     /** The stored {@link TimePlan}. Without this file, the step count is not corrected. */
     Path timePlan() {
         return split().resolve("time.json");

@@ -40,6 +40,7 @@ import org.steelworks.ops.run.export.UntrainedTokens;
 import org.steelworks.ops.run.finetune.ReferenceAnswerCheck;
 import org.steelworks.ops.run.finetune.UntrainedEos;
 import org.steelworks.ops.run.recipe.StartingModel;
+import org.steelworks.ops.run.report.ModelSizes;
 import org.steelworks.ops.workflow.train.LocalDevices;
 
 /**
@@ -174,7 +175,7 @@ final class Planner {
                 ? prepareDocuments(layout, validation())
                 : request.hasEnvironment() ? prepareEpisodes(layout) : prepareExamples(layout);
         StepCosts costs = costs();
-        long teacherParameters = teacher.map(TeacherRule::parameters).orElse(0L);
+        long teacherParameters = teacher.map(ModelSizes::parameters).orElse(0L);
         double startupSeconds = OverheadPlan.seconds(
                 4 * (rule.model().parameters() + teacherParameters),
                 4 * rule.model().parameters(),
@@ -296,7 +297,7 @@ final class Planner {
         RunSpec.Training run = recipe.training();
         chooseDevice(run);
         DocumentSplit.Shards shards = split.pack(
-                modelDir, TeacherRule.contextLength(run), reader.userDraft().count("data.sequence_length"));
+                modelDir, ModelSizes.contextLength(run), reader.userDraft().count("data.sequence_length"));
         ShardIndex index = shards.train();
         int ignoreIndex = PackedWith.ignoreIndex(List.of(PackedWith.of(DocumentSplit.TRAIN_SHARDS, index, false)))
                 .orElseThrow();
@@ -649,9 +650,9 @@ final class Planner {
         teacher = run.train().distill().map(DistillSpec::teacher);
         layers = model.layers();
         FinetuneRule.Model modelInfo = new FinetuneRule.Model(
-                TeacherRule.parameters(model),
+                ModelSizes.parameters(model),
                 model.hiddenSize(),
-                TeacherRule.contextLength(run),
+                ModelSizes.contextLength(run),
                 !model.feedForward().mixesPositions(),
                 trainedOnChatTokens,
                 hasUntrainedTokens);

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.ops.run.report.HeldOutAnswers;
 
 /**
  * Chooses how a run samples its own answers, from the answers that the models give before it.

@@ -12,6 +12,9 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.data.read.input.DisplayName;
+import org.steelworks.ops.run.report.HeldOutAnswers;
+import org.steelworks.ops.run.report.HeldOutLoss;
+import org.steelworks.ops.run.report.ModelSizes;
 import org.steelworks.ops.run.tokens.TeacherTokens;
 
 /** Checks the teacher of a fine-tuning, if it has one, and adds it to the recipe. */
@@ -49,7 +52,7 @@ record TeacherPlanner(DraftReader reader, ModelTrials trials) {
                     Locale.ROOT,
                     "Teacher: %s with %,d parameters, distilled on %s",
                     DisplayName.of(request.teacher()),
-                    TeacherRule.parameters(
+                    ModelSizes.parameters(
                             recipe.training().train().distill().orElseThrow().teacher()),
                     recipe.training().traits().hasRollouts() ? "answers that the student samples" : "the given text"));
         }

@@ -1,9 +1,6 @@
 package org.steelworks.ops.workflow.finetune;
 
 import java.util.Locale;
-import org.steelworks.core.model.ParameterTable;
-import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.core.spec.RunSpec;
 
 /** The choices of a fine-tuning that depend on its teacher. Pure. */
 final class TeacherRule {
@@ -26,30 +23,6 @@ final class TeacherRule {
     static final Weight UNMEASURED = new Weight(EQUAL_WEIGHT, "the teacher's held-out loss cannot be measured here");
 
     private TeacherRule() {}
-
-    /** The longest sequence that both the student and its teacher, if any, can read. */
-    static int contextLength(RunSpec.Training run) {
-        int student = run.model().spec().maxPositions();
-        return run.train()
-                .distill()
-                .map(distill -> Math.min(student, distill.teacher().maxPositions()))
-                .orElse(student);
-    }
-
-    /**
-     * Returns the factor on the time of each of the starting student's measurements. With a teacher, there are twice as
-     * many, and the teacher repeats them more slowly.
-     */
-    static double measuringTimeFactor(RunSpec.Training run) {
-        return run.train()
-                .distill()
-                .map(distill -> Math.min(0.5, (double) parameters(run.model().spec()) / parameters(distill.teacher())))
-                .orElse(1.0);
-    }
-
-    static long parameters(ModelSpec model) {
-        return ParameterTable.of(model.base()).elements();
-    }
 
     /**
      * Chooses the weight of the divergence on given text.

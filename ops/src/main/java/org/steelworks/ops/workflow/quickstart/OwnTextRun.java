@@ -33,9 +33,9 @@ import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.run.finetune.Workload;
 import org.steelworks.ops.run.plan.ThroughputProbe;
 import org.steelworks.ops.run.plan.WorkerLayout;
+import org.steelworks.ops.run.report.RunRecord;
 import org.steelworks.ops.workflow.text.FittedLine;
 import org.steelworks.ops.workflow.train.RecipeSteps;
-import org.steelworks.ops.workflow.train.RunRecord;
 import org.steelworks.ops.workflow.train.TimeRule;
 import org.steelworks.ops.workflow.train.TimedTraining;
 

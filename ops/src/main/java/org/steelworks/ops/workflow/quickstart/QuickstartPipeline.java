@@ -37,8 +37,8 @@ import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.platform.machine.CompilerDirectives;
 import org.steelworks.ops.run.recipe.RunRecipes;
+import org.steelworks.ops.run.report.RunRecord;
 import org.steelworks.ops.workflow.train.LocalDevices;
-import org.steelworks.ops.workflow.train.RunRecord;
 import org.steelworks.ops.workflow.train.TimedTraining;
 
 /**

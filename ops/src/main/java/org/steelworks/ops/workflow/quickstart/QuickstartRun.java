@@ -33,8 +33,8 @@ import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.gpu.tensor.GpuSetup;
 import org.steelworks.ops.examples.QuickstartCorpus;
 import org.steelworks.ops.node.wiring.LocalNode;
+import org.steelworks.ops.run.report.RunRecord;
 import org.steelworks.ops.workflow.text.FittedLine;
-import org.steelworks.ops.workflow.train.RunRecord;
 
 /**
  * Runs the whole pipeline on the bundled corpus, from raw files to an evaluated model. Every stage leaves its result in

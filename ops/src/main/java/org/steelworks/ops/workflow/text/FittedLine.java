@@ -3,6 +3,7 @@ package org.steelworks.ops.workflow.text;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.steelworks.ops.platform.text.DisplayWidth;
 
 /**
  * A progress line that fits the terminal's width. Its parts are separated by two spaces. The least important parts are

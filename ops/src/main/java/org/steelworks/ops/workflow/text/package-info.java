@@ -1,2 +1,2 @@
-/** Text for a terminal: widths, progress lines and quoted arguments. */
+/** Text for a terminal: progress lines and quoted arguments. */
 package org.steelworks.ops.workflow.text;

@@ -7,7 +7,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
-import org.steelworks.ops.workflow.text.DisplayWidth;
+import org.steelworks.ops.platform.text.DisplayWidth;
 import org.steelworks.ops.workflow.text.FittedLine;
 
 class StatusLineTest {

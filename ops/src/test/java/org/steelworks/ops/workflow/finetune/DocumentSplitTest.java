@@ -14,6 +14,7 @@ import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.data.read.input.CorpusOptions;
 import org.steelworks.ops.cli.OwnCorpus;
+import org.steelworks.ops.run.report.HeldOutQuestions;
 import org.steelworks.text.tokens.TestTokenizerDefinitions;
 import org.steelworks.text.tokens.TinyTokenizer;
 
@@ -32,7 +33,7 @@ class DocumentSplitTest {
                 .content()
                 .startsWith("{\"text\":\"On day 0,")
                 .doesNotContain("\\r");
-        assertThat(DocumentSplit.completionPrompts(dir))
+        assertThat(HeldOutQuestions.completionPrompts(dir))
                 .hasSize(3)
                 .doesNotHaveDuplicates()
                 .allSatisfy(question -> {

@@ -20,7 +20,7 @@ import org.steelworks.eval.result.ResultFiles;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.EpisodeFixtures;
 import org.steelworks.ops.run.episode.LoopbackEnvironment;
-import org.steelworks.ops.workflow.train.RunRecord;
+import org.steelworks.ops.run.report.RunRecord;
 
 class FinetuneEpisodesSystemTest {
     private final LoopbackEnvironment server = EpisodeFixtures.twoLookups();

@@ -37,9 +37,9 @@ import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.cli.finetune.FinetuneCommand;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.node.wiring.LocalNode;
+import org.steelworks.ops.run.report.RunRecord;
 import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.ops.workflow.train.RecipeSteps;
-import org.steelworks.ops.workflow.train.RunRecord;
 import picocli.CommandLine;
 
 /**

@@ -14,6 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.ops.run.report.BestStep;
+import org.steelworks.ops.run.report.HeldOutAnswers;
 import org.steelworks.text.chat.ReasoningTags;
 
 class FinetuneRuleTest {

@@ -22,9 +22,9 @@ import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.remote.webhook.Receiver;
+import org.steelworks.ops.run.report.RunRecord;
 import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.ops.workflow.train.RecipeSteps;
-import org.steelworks.ops.workflow.train.RunRecord;
 
 class FinetuneSystemTest {
     @TempDir

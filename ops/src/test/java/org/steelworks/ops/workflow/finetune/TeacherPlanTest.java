@@ -12,8 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -224,29 +222,6 @@ class TeacherPlanTest {
                 "{% if '7' in messages[0].content %}{{ raise_exception('no') }}{% endif %}" + EndingModel.TEMPLATE);
 
         assertThat(plan(request(teacher, data)).examples().template()).isEqualTo("qwen");
-    }
-
-    @ParameterizedTest
-    @CsvSource({
-        "false, true, false, true",
-        "false, true, true, false",
-        "false, false, false, false",
-        "true, false, false, true"
-    })
-    void shouldWarnOfAStudentThatDoesNotEnd(boolean isShort, boolean teacherEnds, boolean studentEnds, boolean warns) {
-        Function<Boolean, HeldOutAnswers> answers = ended -> new HeldOutAnswers(
-                isShort, 8, List.of(new HeldOutAnswers.Answer(0, "y", 8, 1, ended)), null, null, null, null, null);
-
-        BeforeAndAfter result = new BeforeAndAfter(
-                BeforeAndAfter.Score.LOSS,
-                2,
-                1,
-                List.of(),
-                answers.apply(false),
-                answers.apply(studentEnds),
-                Optional.of(answers.apply(teacherEnds)));
-
-        assertThat(result.endWarning().isPresent()).isEqualTo(warns);
     }
 
     @Test

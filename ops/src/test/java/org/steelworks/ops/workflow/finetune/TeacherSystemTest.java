@@ -18,8 +18,8 @@ import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.EndingModel;
 import org.steelworks.ops.cli.SparseModel;
 import org.steelworks.ops.cli.Steel;
+import org.steelworks.ops.run.report.RunRecord;
 import org.steelworks.ops.testkit.TinyModel;
-import org.steelworks.ops.workflow.train.RunRecord;
 
 /** Runs {@code steel finetune} with a teacher or added tokens. The short form is {@code TeacherPlanTest}. */
 @Tag("long")

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.read.unit.TextFileOptions;
 import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.run.report.RunRecord;
 import org.steelworks.ops.workflow.text.FittedLine;
-import org.steelworks.ops.workflow.train.RunRecord;
 
 /** Tests the quickstart on a user's own text: trains a model on files in mixed formats, with real worker processes. */
 @Timeout(900)

@@ -7,8 +7,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.steelworks.ops.platform.text.DisplayWidth;
 import org.steelworks.ops.workflow.quickstart.KillPlan.Kill;
-import org.steelworks.ops.workflow.text.DisplayWidth;
 import org.steelworks.ops.workflow.text.FittedLine;
 
 class TrainingStageTest {

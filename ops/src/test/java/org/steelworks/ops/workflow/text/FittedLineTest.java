@@ -7,6 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.ops.platform.text.DisplayWidth;
 
 class FittedLineTest {
     private static final DisplayWidth EAST_ASIAN = DisplayWidth.ofLocale("zh_CN.UTF-8");

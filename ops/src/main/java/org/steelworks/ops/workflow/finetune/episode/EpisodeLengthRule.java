@@ -1,5 +1,7 @@
 package org.steelworks.ops.workflow.finetune.episode;
 
+import org.steelworks.ops.run.report.HeldOutEpisodes;
+
 /** Chooses the token limits of a run's episodes from real prompts and from the starting model's episodes. */
 public final class EpisodeLengthRule {
     /** The limit of the starting model's episodes, unless it has many turns. */

@@ -1,4 +1,4 @@
-/** The held-out episodes of a fine-tuning with an environment, and the settings that follow from them. */
+/** The settings that follow from the held-out episodes of a fine-tuning with an environment. */
 @NullMarked
 package org.steelworks.ops.workflow.finetune.episode;
 

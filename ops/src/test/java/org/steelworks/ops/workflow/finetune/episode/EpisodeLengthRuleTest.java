@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.steelworks.ops.run.report.HeldOutEpisodes;
 
 class EpisodeLengthRuleTest {
     private static HeldOutEpisodes.Played played(int turns, int sampled, int replied) {

@@ -1,4 +1,4 @@
-package org.steelworks.ops.workflow.finetune;
+package org.steelworks.ops.run.report;
 
 import java.io.IOException;
 import java.util.Arrays;
@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.column.AcceptedAnswers;
 import org.steelworks.data.finetune.example.ExampleScan;
@@ -53,7 +54,7 @@ final class HeldOutScoring {
     private HeldOutScoring() {}
 
     /** Measures the loss on as many held-out rows as the time allows. Returns null if the run has no teacher. */
-    static HeldOutLoss loss(LanguageModel model, RunSpec.Training run, double seconds) throws IOException {
+    static @Nullable HeldOutLoss loss(LanguageModel model, RunSpec.Training run, double seconds) throws IOException {
         return run.traits().hasTeacher() ? HeldOutLoss.of(model, run, new TimeLimit(seconds)::allowsMore) : null;
     }
 

@@ -1,4 +1,4 @@
-package org.steelworks.ops.workflow.finetune;
+package org.steelworks.ops.run.report;
 
 import static org.steelworks.core.json.Mappers.JSON;
 
@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.Thinking;
@@ -19,11 +20,13 @@ import org.steelworks.ops.platform.child.TaskListener;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.run.finetune.SamplePrompts;
 import org.steelworks.ops.run.finetune.TuningExamples;
-import org.steelworks.ops.workflow.finetune.episode.HeldOutEpisodes;
-import org.steelworks.ops.workflow.train.LocalDevices;
 
-/** Lets the starting model and the fine-tuned one play the held-out episodes of a run with an environment. */
-record EpisodeTrials(OutputFolder folder, RunSpec.Training run) {
+/**
+ * Lets the starting model and the fine-tuned one play the held-out episodes of a run with an environment.
+ *
+ * @param split the folder that has the held-out rows, and caches the starting model's episodes
+ */
+public record EpisodeTrials(Path split, RunSpec.Training run) {
     /** The fraction of the time budget for each of the two models. */
     private static final double TIME_FRACTION = 0.08;
 
@@ -32,9 +35,9 @@ record EpisodeTrials(OutputFolder folder, RunSpec.Training run) {
     }
 
     /** Returns the rows of one of the split's files, as JSON. */
-    List<String> rows(String file) throws IOException {
+    public List<String> rows(String file) throws IOException {
         return SamplePrompts.read(
-                        folder.split().resolve(file),
+                        split.resolve(file),
                         run.examples().fields(),
                         run.objective().grpo())
                 .rows()
@@ -43,10 +46,11 @@ record EpisodeTrials(OutputFolder folder, RunSpec.Training run) {
                 .toList();
     }
 
-    /** Returns the starting model's episodes. They are played once, within this run's limits, and cached in the output folder. */
-    HeldOutEpisodes before(FinetuneConsole console, ModelDevice device, double budgetSeconds) throws IOException {
-        if (Files.exists(folder.initialEpisodesFile())) {
-            return JSON.readValue(folder.initialEpisodesFile().toFile(), HeldOutEpisodes.class);
+    /** Returns the starting model's episodes. They are played once, within this run's limits, and cached. */
+    public HeldOutEpisodes before(TrialConsole console, ModelDevice device, double budgetSeconds) throws IOException {
+        Path file = split.resolve("episodes.json");
+        if (Files.exists(file)) {
+            return JSON.readValue(file.toFile(), HeldOutEpisodes.class);
         }
 
         ObjectiveSpec.Grpo grpo = run.objective().grpo();
@@ -59,20 +63,18 @@ record EpisodeTrials(OutputFolder folder, RunSpec.Training run) {
                 device,
                 limits);
         HeldOutEpisodes before = play(ChildTasks.beforeWorkers(device.isGpu()), task, console);
-        OutputFolder.publish(folder.initialEpisodesFile(), JSON.writeValueAsString(before));
+        Disk.replace(file, JSON.writeValueAsString(before));
         return before;
     }
 
     /** Plays the same episodes with the fine-tuned model. */
-    HeldOutEpisodes after(Path model, HeldOutEpisodes before, FinetuneConsole console) throws IOException {
+    HeldOutEpisodes after(Path model, ModelDevice device, HeldOutEpisodes before, TrialConsole console)
+            throws IOException {
         console.note("Playing held-out episodes with the fine-tuned model");
-        return play(
-                ChildTasks.IN_PROCESS,
-                new Play(this, model, false, LocalDevices.forInference(run), before.repetition()),
-                console);
+        return play(ChildTasks.IN_PROCESS, new Play(this, model, false, device, before.repetition()), console);
     }
 
-    private static HeldOutEpisodes play(ChildTasks tasks, Play task, FinetuneConsole console) throws IOException {
+    private static HeldOutEpisodes play(ChildTasks tasks, Play task, TrialConsole console) throws IOException {
         return tasks.run(task, new TaskListener() {
             @Override
             public void onPartialResult(Object message) {

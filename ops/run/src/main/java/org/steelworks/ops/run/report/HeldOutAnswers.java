@@ -1,4 +1,4 @@
-package org.steelworks.ops.workflow.finetune;
+package org.steelworks.ops.run.report;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.steelworks.core.spec.EndTokenMove;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunKind;
@@ -32,7 +33,6 @@ import org.steelworks.gpu.generate.GenerationListener;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.run.finetune.TuningExamples;
-import org.steelworks.ops.workflow.train.LocalDevices;
 import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.ReasoningTags;
 import org.steelworks.text.chat.template.value.RefusedConversation;
@@ -48,15 +48,15 @@ import org.steelworks.text.chat.template.value.RefusedConversation;
  * @param tags the model's reasoning tags
  * @param loss null unless the run has a teacher and held-out answers or documents
  */
-record HeldOutAnswers(
+public record HeldOutAnswers(
         boolean scored,
         int maxTokens,
         List<Answer> answers,
         List<String> classes,
-        Double chrF,
+        @Nullable Double chrF,
         Map<Integer, PairLikelihood> pairs,
         ReasoningTags tags,
-        HeldOutLoss loss) {
+        @Nullable HeldOutLoss loss) {
     /** The number of answers to show. They are generated even if the time is up. */
     static final int DISPLAY_COUNT = 3;
 
@@ -77,13 +77,13 @@ record HeldOutAnswers(
      * @param probability the model's probability of the whole answer, or 0 for a class
      * @param ended whether the answer was complete within its token limit; false in the files of earlier releases
      */
-    record Answer(int question, String text, int tokens, double probability, boolean ended) {
-        Answer(int question, String text, int tokens, double probability) {
+    public record Answer(int question, String text, int tokens, double probability, boolean ended) {
+        public Answer(int question, String text, int tokens, double probability) {
             this(question, text, tokens, probability, true);
         }
     }
 
-    HeldOutAnswers {
+    public HeldOutAnswers {
         // Earlier releases stored none of these.
         classes = classes == null ? List.of() : classes;
         pairs = pairs == null ? Map.of() : pairs;
@@ -163,9 +163,10 @@ record HeldOutAnswers(
     }
 
     /** Generates the fine-tuned model's answers to the same questions. */
-    HeldOutAnswers generateAfterTraining(Path path, RunSpec.Training run, List<ExampleSplit.Question> questions)
+    HeldOutAnswers generateAfterTraining(
+            Path path, RunSpec.Training run, ModelDevice device, List<ExampleSplit.Question> questions)
             throws IOException, InterruptedException {
-        try (LanguageModel model = load(path, run, LocalDevices.forInference(run), false)) {
+        try (LanguageModel model = load(path, run, device, false)) {
             return repeat(model, run, questions, Optional.empty());
         }
     }
@@ -197,6 +198,7 @@ record HeldOutAnswers(
             throws IOException, InterruptedException {
         List<Integer> questionIndexes = answers.stream().map(Answer::question).toList();
         double seconds = Double.POSITIVE_INFINITY;
+        int lossRows = loss == null ? 0 : loss.rows();
         List<Answer> repeated = classes.isEmpty()
                 ? generate(model, run.kind(), questions, questionIndexes, maxTokens, seconds)
                 : HeldOutScoring.classify(model, classes, questions, questionIndexes, seconds);
@@ -208,7 +210,7 @@ record HeldOutAnswers(
                 chrF == null ? null : HeldOutScoring.chrF(model, questions, repeated, maxTokens),
                 HeldOutScoring.pairs(model, run, pairs::containsKey, seconds),
                 tags,
-                loss == null ? null : HeldOutLoss.of(model, run, rows -> rows < loss.rows(), move));
+                loss == null ? null : HeldOutLoss.of(model, run, rows -> rows < lossRows, move));
     }
 
     /** Counts the answers that equal an accepted one, ignoring reasoning and surrounding white space. */
@@ -220,7 +222,7 @@ record HeldOutAnswers(
     }
 
     /** The median probability of the answers, or 0 if there are none. */
-    double confidence() {
+    public double confidence() {
         return answers.stream()
                 .mapToDouble(Answer::probability)
                 .sorted()
@@ -239,7 +241,7 @@ record HeldOutAnswers(
             throws IOException {
         try {
             // Leave a margin, because the chat template used for training may add a few tokens.
-            return prompt(model, run.kind(), question).length + SPARE_TOKENS < TeacherRule.contextLength(run);
+            return prompt(model, run.kind(), question).length + SPARE_TOKENS < ModelSizes.contextLength(run);
         } catch (RefusedConversation e) {
             return false;
         }
@@ -343,7 +345,7 @@ record HeldOutAnswers(
         private final boolean startsInReasoning;
         private final AnswerBudget budget;
         private double logProb;
-        private RuntimeException failure;
+        private @Nullable RuntimeException failure;
 
         TokenCollector(boolean startsInReasoning, AnswerBudget budget) {
             this.startsInReasoning = startsInReasoning;

@@ -1,4 +1,4 @@
-package org.steelworks.ops.workflow.finetune;
+package org.steelworks.ops.run.report;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,7 +15,6 @@ import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.run.folder.RunFolder;
-import org.steelworks.ops.workflow.train.RunRecord;
 
 /**
  * The step of a finished run that is exported.
@@ -23,8 +22,8 @@ import org.steelworks.ops.workflow.train.RunRecord;
  * @param scoreBefore the starting model's held-out loss, or its reward for GRPO; NaN if the run has no validation
  * @param score the same figure after the step
  */
-record BestStep(long step, long lastStep, double scoreBefore, double score) {
-    static BestStep of(Path dir, RunSpec.Training run) throws IOException {
+public record BestStep(long step, long lastStep, double scoreBefore, double score) {
+    public static BestStep of(Path dir, RunSpec.Training run) throws IOException {
         RunRecord history = RunRecord.read(dir);
         boolean usesReward = run.kind().hasRewards();
         List<Long> saved = new CheckpointCatalog(checkpoints(dir, run))
@@ -40,7 +39,7 @@ record BestStep(long step, long lastStep, double scoreBefore, double score) {
     }
 
     /** Chooses the saved step with the best score, and the latest of equals. Without scores, it is the last step. */
-    static BestStep choose(
+    public static BestStep choose(
             NavigableMap<Long, Double> scores, boolean higherIsBetter, Collection<Long> saved, long lastStep) {
         long step = scores.tailMap(0L, false).entrySet().stream()
                 .filter(entry -> saved.contains(entry.getKey()) && Double.isFinite(entry.getValue()))
@@ -52,13 +51,13 @@ record BestStep(long step, long lastStep, double scoreBefore, double score) {
         return new BestStep(step, lastStep, scores.getOrDefault(0L, Double.NaN), scores.getOrDefault(step, Double.NaN));
     }
 
-    /** Returns {@code RUN@STEP}. */
-    Path name(Path dir) {
-        return Path.of(dir + "@" + step);
+    /** Returns the run's folder for its last step, and otherwise {@code RUN@STEP}. */
+    public Path model(Path dir) {
+        return step == lastStep ? dir : Path.of(dir + "@" + step);
     }
 
     /** Deletes all checkpoints except this one, the last one, and those from which a chapter is replayed. */
-    void deleteOtherCheckpoints(Path dir, RunSpec.Training run) throws IOException {
+    public void deleteOtherCheckpoints(Path dir, RunSpec.Training run) throws IOException {
         Set<Long> kept = new HashSet<>(List.of(step, lastStep));
         try (StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(dir), "")) {
             ledger.chapters().forEach(chapter -> kept.add(chapter.step()));

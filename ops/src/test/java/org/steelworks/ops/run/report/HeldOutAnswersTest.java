@@ -1,4 +1,4 @@
-package org.steelworks.ops.workflow.finetune;
+package org.steelworks.ops.run.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -97,9 +98,36 @@ class HeldOutAnswersTest {
         HeldOutAnswers before = Mappers.JSON.readValue(stored, HeldOutAnswers.class);
 
         TaskReport report = TaskReport.of(
-                run, questions, before, before.generateAfterTraining(saysOk, run, questions), Optional.empty());
+                run,
+                questions,
+                before,
+                before.generateAfterTraining(saysOk, run, ModelDevice.cpu(1), questions),
+                Optional.empty());
 
         assertThat(report.lines().get(0)).containsSubsequence("prefers chosen", "25.0 %", "75.0 %");
         assertThat(report.json().path("reward_accuracy").asDouble()).isEqualTo(0.75);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "false, true, false, true",
+        "false, true, true, false",
+        "false, false, false, false",
+        "true, false, false, true"
+    })
+    void shouldWarnOfAStudentThatDoesNotEnd(boolean isShort, boolean teacherEnds, boolean studentEnds, boolean warns) {
+        Function<Boolean, HeldOutAnswers> answers = ended -> new HeldOutAnswers(
+                isShort, 8, List.of(new HeldOutAnswers.Answer(0, "y", 8, 1, ended)), null, null, null, null, null);
+
+        BeforeAndAfter result = new BeforeAndAfter(
+                BeforeAndAfter.Score.LOSS,
+                2,
+                1,
+                List.of(),
+                answers.apply(false),
+                answers.apply(studentEnds),
+                Optional.of(answers.apply(teacherEnds)));
+
+        assertThat(result.endWarning().isPresent()).isEqualTo(warns);
     }
 }

@@ -1,4 +1,4 @@
-package org.steelworks.ops.workflow.finetune;
+package org.steelworks.ops.run.report;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.spec.EndTokenMove;
 import org.steelworks.core.spec.ExamplesSpec;
@@ -18,6 +19,7 @@ import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.eval.inference.Continuation;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.score.Likelihood;
+import org.steelworks.ops.run.finetune.TuningExamples;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -26,7 +28,7 @@ import org.steelworks.text.tokens.Tokenizer;
  *
  * @param rows the number of examples, or of blocks for documents
  */
-record HeldOutLoss(int rows, double mean) {
+public record HeldOutLoss(int rows, double mean) {
     private static final int MAX_ROWS = 512;
 
     /**
@@ -34,12 +36,13 @@ record HeldOutLoss(int rows, double mean) {
      *
      * @param allowsMore receives the number of rows that are scored so far
      */
-    static HeldOutLoss of(LanguageModel model, RunSpec.Training run, IntPredicate allowsMore) throws IOException {
+    static @Nullable HeldOutLoss of(LanguageModel model, RunSpec.Training run, IntPredicate allowsMore)
+            throws IOException {
         return of(model, run, allowsMore, Optional.empty());
     }
 
     /** @param move gives the end of an answer the probability of the teacher's own end tokens, as training does */
-    static HeldOutLoss of(
+    static @Nullable HeldOutLoss of(
             LanguageModel model, RunSpec.Training run, IntPredicate allowsMore, Optional<EndTokenMove> move)
             throws IOException {
         List<int[]> rows = run.kind().isFineTuning() ? examples(run) : blocks(run);
@@ -106,8 +109,8 @@ record HeldOutLoss(int rows, double mean) {
     private static List<int[]> examples(RunSpec.Training run) throws IOException {
         ExamplesSpec heldOut =
                 run.examples().withSources(List.of(), run.examples().validation());
-        RowsRequest request = ExampleLengths.unlimited(run, heldOut);
-        int contextLength = TeacherRule.contextLength(run);
+        RowsRequest request = TuningExamples.unlimited(run, heldOut);
+        int contextLength = ModelSizes.contextLength(run);
         List<int[]> rows = new ArrayList<>();
         try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
             new ExamplePreview(request).forEach(tokenizer, example -> {

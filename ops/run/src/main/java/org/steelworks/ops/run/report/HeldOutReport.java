@@ -1,4 +1,4 @@
-package org.steelworks.ops.workflow.finetune;
+package org.steelworks.ops.run.report;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -11,7 +11,6 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.eval.episode.EpisodeJson;
-import org.steelworks.ops.workflow.finetune.episode.HeldOutEpisodes;
 
 /** Compares the starting model with the fine-tuned one on the held-out data. */
 interface HeldOutReport {

@@ -1,4 +1,4 @@
-package org.steelworks.ops.workflow.finetune;
+package org.steelworks.ops.run.report;
 
 import static org.steelworks.core.json.Mappers.JSON;
 
@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.steelworks.core.spec.Keyed;
@@ -14,7 +15,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.eval.task.answer.FinalAnswer;
-import org.steelworks.ops.workflow.text.DisplayWidth;
+import org.steelworks.ops.platform.text.DisplayWidth;
 
 /**
  * Compares the starting model with the fine-tuned one, and with its teacher, on the held-out data.
@@ -51,7 +52,13 @@ record BeforeAndAfter(
             Optional<HeldOutAnswers> teacher) {
         if (before.loss() != null) {
             return new BeforeAndAfter(
-                    Score.LOSS, before.loss().mean(), after.loss().mean(), questions, before, after, teacher);
+                    Score.LOSS,
+                    before.loss().mean(),
+                    Objects.requireNonNull(after.loss()).mean(),
+                    questions,
+                    before,
+                    after,
+                    teacher);
         }
         Score unrewarded = run.traits().hasRollouts() ? Score.DIVERGENCE : Score.LOSS;
         Score score = run.kind().hasRewards() ? Score.REWARD : unrewarded;

@@ -1,4 +1,4 @@
-package org.steelworks.ops.workflow.train;
+package org.steelworks.ops.run.report;
 
 import static org.steelworks.core.json.Mappers.JSON;
 

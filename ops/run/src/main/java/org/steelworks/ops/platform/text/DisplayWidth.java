@@ -1,4 +1,4 @@
-package org.steelworks.ops.workflow.text;
+package org.steelworks.ops.platform.text;
 
 /**
  * Measures text in terminal columns (Unicode Standard Annex 11). CJK characters and emoji take two, and combining marks

@@ -1,4 +1,4 @@
-package org.steelworks.ops.workflow.finetune.episode;
+package org.steelworks.ops.run.report;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
@@ -38,7 +38,7 @@ public record HeldOutEpisodes(int promptTokens, int newTokens, int available, Li
             return CanonicalJson.read(json, "a held-out episode");
         }
 
-        int turns() {
+        public int turns() {
             return episode().path(EpisodeJson.TURNS).asInt();
         }
     }

@@ -1,4 +1,4 @@
-package org.steelworks.ops.workflow.finetune;
+package org.steelworks.ops.run.report;
 
 import static org.steelworks.core.json.Mappers.JSON;
 
@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExampleSplit;
@@ -77,28 +78,30 @@ record TaskReport(List<String> lines, ObjectNode json) {
     }
 
     private void addFreeText(HeldOutAnswers before, HeldOutAnswers after, Optional<Double> teacher) {
+        double chrFBefore = Objects.requireNonNull(before.chrF());
+        double chrFAfter = Objects.requireNonNull(after.chrF());
         lines.add(BeforeAndAfter.row(
                 "  chrF",
-                String.format(Locale.ROOT, "%.1f", before.chrF()),
-                String.format(Locale.ROOT, "%.1f", after.chrF()),
+                String.format(Locale.ROOT, "%.1f", chrFBefore),
+                String.format(Locale.ROOT, "%.1f", chrFAfter),
                 teacher.map(chrF -> String.format(Locale.ROOT, "%.1f", chrF))));
         if (!after.scored()) {
             lines.add("");
             lines.add("chrF covers the first " + after.maxTokens() + " tokens of "
                     + after.answers().size() + " answers.");
         }
-        json.put("chrf_before", before.chrF()).put("chrf_after", after.chrF());
+        json.put("chrf_before", chrFBefore).put("chrf_after", chrFAfter);
         teacher.ifPresent(chrF -> json.put("chrf_teacher", chrF));
     }
 
     private void addPairs(Map<Integer, PairLikelihood> before, Map<Integer, PairLikelihood> after) {
         List<Integer> pairs = List.copyOf(after.keySet());
-        Accuracy preferred = Accuracy.of(pairs, pair -> after.get(pair).prefersChosen());
-        Accuracy rewarded = Accuracy.of(pairs, pair -> after.get(pair).rewardsChosen(before.get(pair)));
+        Accuracy preferred = Accuracy.of(pairs, pair -> likelihood(after, pair).prefersChosen());
+        Accuracy rewarded = Accuracy.of(pairs, pair -> likelihood(after, pair).rewardsChosen(likelihood(before, pair)));
         addAccuracy(
                 "prefers chosen",
                 "preference_accuracy",
-                Accuracy.of(pairs, pair -> before.get(pair).prefersChosen()),
+                Accuracy.of(pairs, pair -> likelihood(before, pair).prefersChosen()),
                 preferred,
                 Optional.empty());
         lines.add(
@@ -106,6 +109,10 @@ record TaskReport(List<String> lines, ObjectNode json) {
         lines.add("Reward accuracy:     " + rewarded.describe() + ", where training favoured the chosen answer");
         rewarded.metrics("reward_accuracy").forEach(json::put);
         json.put("pairs", pairs.size());
+    }
+
+    private static PairLikelihood likelihood(Map<Integer, PairLikelihood> scored, int pair) {
+        return Objects.requireNonNull(scored.get(pair));
     }
 
     private void addAccuracy(String label, String key, Accuracy before, Accuracy after, Optional<Accuracy> teacher) {
