@@ -1,13 +1,16 @@
 package org.steelworks.checkpoint.gguf;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.checkpoint.huggingface.ExportFile;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.store.Store;
+import org.steelworks.core.digest.Digest128;
 
 /**
  * Writes a GGUF file under a temporary name and renames it when complete. Streams the weights in chunks of about 1 MiB,
@@ -60,6 +63,29 @@ public record GgufExport(
             }
             throw e;
         }
+    }
+
+    /**
+     * A file that is computed when it is read. A read throws {@link FormatException} if the type cannot represent a
+     * weight.
+     *
+     * @param headerDigest covers everything but the weights
+     */
+    public record Streamed(ExportFile file, Digest128 headerDigest, Report report) {}
+
+    /** Returns the bytes that {@link #write} would store, without reading any weight yet. */
+    public Streamed stream(WeightSource weights, String name) {
+        return stream(weights, name, Runtime.getRuntime().availableProcessors(), GgufTensors.CHUNK_ELEMENTS);
+    }
+
+    Streamed stream(WeightSource weights, String name, int cores, int chunkElements) {
+        List<GgufTensor> tensors = GgufTensors.of(architecture, weights, type, chunkElements);
+        ByteBuffer header = header().finish(tensors);
+        GgufContent content = new GgufContent(header, tensors, type, cores);
+        return new Streamed(
+                new ExportFile(name, content.size(), content),
+                Digest128.of(header.duplicate()),
+                report(tensors, content.size()));
     }
 
     private long write(List<GgufTensor> tensors, Store store, String name, int cores) throws IOException {

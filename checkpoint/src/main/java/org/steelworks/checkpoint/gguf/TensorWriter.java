@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.LongStream;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.store.Store;
 import org.steelworks.core.io.OrderedTasks;
@@ -19,8 +21,35 @@ final class TensorWriter {
 
     /** An encoded chunk. {@link #bytes} throws if its type cannot represent a weight. */
     @FunctionalInterface
-    private interface Encoded {
+    interface Encoded {
         ByteBuffer bytes();
+    }
+
+    /** The elements of a tensor that are read and encoded together. The last chunk has the tensor's padding. */
+    record Chunk(GgufTensor tensor, long first) {
+        static List<Chunk> of(GgufTensor tensor) {
+            return LongStream.iterate(
+                            0, first -> first < tensor.shape().elements(), first -> first + tensor.chunkElements())
+                    .mapToObj(first -> new Chunk(tensor, first))
+                    .toList();
+        }
+
+        private long elements() {
+            return Math.min(tensor.chunkElements(), tensor.shape().elements() - first);
+        }
+
+        /** The size in the file. */
+        long bytes() {
+            boolean isLast = first + elements() == tensor.shape().elements();
+            return tensor.type().bytes(elements()) + (isLast ? GgufHeader.padding(tensor.bytes()) : 0);
+        }
+
+        /** Reads the weights, and returns the task that encodes them on any thread. */
+        Callable<Encoded> read(GgufType fileType) throws IOException {
+            ByteBuffer values = buffer(elements() * Float.BYTES);
+            tensor.values().read(first, values);
+            return () -> encode(tensor, fileType, values.rewind(), buffer(bytes()));
+        }
     }
 
     private TensorWriter() {}
@@ -29,13 +58,8 @@ final class TensorWriter {
     static void write(List<GgufTensor> tensors, GgufType fileType, int cores, Store.Output out) throws IOException {
         try (OrderedTasks<Encoded> tasks = new OrderedTasks<>("gguf-encode", threads(tensors, cores))) {
             for (GgufTensor tensor : tensors) {
-                long elements = tensor.shape().elements();
-                for (long first = 0; first < elements; first += tensor.chunkElements()) {
-                    long count = Math.min(tensor.chunkElements(), elements - first);
-                    int padding = first + count == elements ? GgufHeader.padding(tensor.bytes()) : 0;
-                    ByteBuffer chunk = buffer(count * Float.BYTES);
-                    tensor.values().read(first, chunk);
-                    tasks.submit(() -> encode(tensor, fileType, chunk.rewind(), padding));
+                for (Chunk chunk : Chunk.of(tensor)) {
+                    tasks.submit(chunk.read(fileType));
                     while (tasks.isFull()) {
                         out.write(tasks.take().bytes());
                     }
@@ -47,15 +71,14 @@ final class TensorWriter {
         }
     }
 
-    private static int threads(List<GgufTensor> tensors, int cores) {
+    static int threads(List<GgufTensor> tensors, int cores) {
         long chunkBytes = Float.BYTES
                 * tensors.stream().mapToLong(GgufTensor::chunkElements).max().orElseThrow();
         long affordable = Runtime.getRuntime().maxMemory() / (HEAP_CHUNKS_PER_THREAD * chunkBytes);
         return (int) Math.max(1, Math.min(cores, affordable));
     }
 
-    private static Encoded encode(GgufTensor tensor, GgufType fileType, ByteBuffer chunk, int padding) {
-        ByteBuffer encoded = buffer(tensor.type().bytes(chunk.remaining() / Float.BYTES) + padding);
+    private static Encoded encode(GgufTensor tensor, GgufType fileType, ByteBuffer chunk, ByteBuffer encoded) {
         try {
             if (fileType == GgufType.Q4_K_M && tensor.type() == TensorType.F32) {
                 // llama-quantize also refuses such a norm or bias

@@ -136,10 +136,19 @@ public final class ModelExport {
 
     /** Exports the adapter of a LoRA run as a PEFT folder, with the tokenizer and the generation settings. */
     public Report exportAdapter(AdaptedModel model, Path target) throws IOException {
+        List<ExportFile> files = adapterFiles(model);
+        return publish(files, adapterTable(model), target, written -> compare(files.get(0), written));
+    }
+
+    private static ParameterTable adapterTable(AdaptedModel model) {
+        return ParameterTable.of(model.base().spec().withLora(model.lora().orElseThrow()));
+    }
+
+    /** The files of {@link #exportAdapter}, weights first. Reads the base model to check it. */
+    public List<ExportFile> adapterFiles(AdaptedModel model) throws IOException {
         LoraSpec lora = model.lora().orElseThrow();
         model.checkBase();
         ModelSpec spec = model.base().spec();
-        ParameterTable table = ParameterTable.of(spec.withLora(lora));
         Path base = model.exportedBase();
         boolean wrapped = SourceFolder.isWrapper(base);
         Map<String, byte[]> smallFiles = new LinkedHashMap<>();
@@ -159,13 +168,13 @@ public final class ModelExport {
                         .getBytes(StandardCharsets.UTF_8));
         smallFiles.putAll(settings.card().licenceFor(spec).files());
         List<ExportFile> files = new ArrayList<>(List.of(PeftWeights.write(
-                table,
+                adapterTable(model),
                 // vLLM knows only the published names of modules, and peft renames them when it loads the tensors.
                 (wrapped ? TensorNames.IN_WRAPPER : TensorNames.PLAIN).published(spec),
                 model.adapter(),
                 ElementType.of(settings.dtype()))));
         smallFiles.forEach((name, bytes) -> files.add(ExportFile.of(name, bytes)));
-        return publish(files, table, target, written -> compare(files.get(0), written));
+        return files;
     }
 
     /** Names each target in full, because the modules for images have the same short names. */

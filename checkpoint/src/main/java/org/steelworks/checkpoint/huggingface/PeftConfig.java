@@ -34,7 +34,7 @@ public final class PeftConfig {
      */
     public static final String BASE_FILE = "steelworks_base.json";
 
-    private static final String BASE_MODEL_KEY = "base_model_name_or_path";
+    public static final String BASE_MODEL_KEY = "base_model_name_or_path";
 
     /** The error hint that explains how to override an adapter's base model. */
     public static final String BASE_OVERRIDE_HINT = "with --base, or as " + BASE_MODEL_KEY + " in " + FILE;

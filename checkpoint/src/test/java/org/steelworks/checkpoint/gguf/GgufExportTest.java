@@ -162,6 +162,28 @@ class GgufExportTest {
         assertThat(folder.resolve("chunks")).hasSameBinaryContentAs(folder.resolve("out"));
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void shouldStreamAnyRangeOfTheWrittenFile(GgufType type) throws IOException {
+        ModelSpec spec =
+                qwen3().vocabSize(11).feedForward(FeedForwardSpec.swiGlu(7)).build();
+        GgufExport.Report report = write(spec, type, WEIGHTS);
+        byte[] written = Files.readAllBytes(folder.resolve("out"));
+
+        for (int length : List.of(8, 1000, written.length)) {
+            GgufExport.Streamed streamed = new GgufExport(
+                            "tiny", ModelLicence.NONE, Map.of(), GgufArchitecture.of(spec), VOCABULARY, type)
+                    .stream(WEIGHTS, "out", 3, 100);
+            byte[] read = new byte[(int) streamed.file().size()];
+            for (int at = (read.length - 1) / length * length; at >= 0; at -= length) {
+                streamed.file().content().read(at, ByteBuffer.wrap(read, at, Math.min(length, read.length - at)));
+            }
+
+            assertThat(read).isEqualTo(written);
+            assertThat(streamed.report()).isEqualTo(report);
+        }
+    }
+
     @Test
     void shouldInterleaveTheRowsOfEveryHead() throws IOException {
         ModelSpec spec = tiny().family("llama").heads(10, 5).build();

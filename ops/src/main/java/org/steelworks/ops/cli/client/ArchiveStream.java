@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.node.http.DownloadRoute;
 import org.steelworks.ops.remote.http.HttpConnections;
 import org.steelworks.ops.transfer.download.DownloadProtocol;
 
@@ -43,6 +44,7 @@ final class ArchiveStream extends InputStream {
     private HttpURLConnection connection;
     private String lastWaitReason = "";
     private String version;
+    private boolean followsForm;
     private long size;
     private long received;
 
@@ -60,6 +62,11 @@ final class ArchiveStream extends InputStream {
 
     long size() {
         return size;
+    }
+
+    /** False for an earlier release, which ignores the choice of an adapter or a GGUF file. */
+    boolean followsForm() {
+        return followsForm;
     }
 
     long received() {
@@ -100,6 +107,7 @@ final class ArchiveStream extends InputStream {
 
     private void readHeaders() {
         version = connection.getHeaderField("X-Archive-Version");
+        followsForm = connection.getHeaderField(DownloadRoute.FORM_HEADER) != null;
         size = connection.getHeaderFieldLong("X-Archive-Bytes", 0);
         if (version == null || !version.matches("[0-9a-f]+") || size <= 0) {
             close();

@@ -1,18 +1,23 @@
 package org.steelworks.ops.cli.client;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.ProgressLine;
-import org.steelworks.ops.cli.model.ExportCommand;
+import org.steelworks.ops.cli.model.FormOptions;
 import org.steelworks.ops.remote.hub.Hub;
+import org.steelworks.ops.run.export.GgufFiles;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -23,7 +28,8 @@ import picocli.CommandLine.Spec;
 /** {@code steel download}. */
 @Command(
         name = "download",
-        description = "Download a job's latest model as a Hugging Face folder, or the job's results.",
+        description =
+                "Download a job's model as a Hugging Face folder, an adapter or a GGUF file, or the job's results.",
         mixinStandardHelpOptions = true)
 public final class DownloadCommand implements Callable<Integer> {
     private static final int MAX_RESTARTS = 5;
@@ -37,35 +43,39 @@ public final class DownloadCommand implements Callable<Integer> {
     @Parameters(index = "0", paramLabel = "ID", description = "Job ID, as steel jobs shows it.")
     private String id;
 
-    @Option(names = "--out", required = true, paramLabel = "DIR", description = "Folder to create.")
+    @Option(
+            names = "--out",
+            required = true,
+            paramLabel = "DIR",
+            description = "Folder to create, or the file with --format gguf.")
     private Path out;
 
     @Option(names = "--wait", description = "Wait until the job ends. Nothing is downloaded unless the job succeeds.")
     private boolean wait;
 
-    @Option(
-            names = "--dtype",
-            paramLabel = "TYPE",
-            description = "Data type of the weights: float32 or bfloat16 (default: ${DEFAULT-VALUE}).")
-    private String dtype = "float32";
-
-    @Option(
-            names = "--name",
-            paramLabel = "TEXT",
-            description = "Model name in the model card (default: the name of DIR).")
-    private String name;
+    @Mixin
+    private FormOptions form;
 
     @Option(
             names = "--step",
             paramLabel = "S",
-            description = "Step of the checkpoint to download (default: the newest).")
-    private Long step;
+            description = "Step of the checkpoint to download, or best for the one with the best validation"
+                    + " (default: the newest).")
+    private String step;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        ExportCommand.dtype(dtype);
+        form.check();
+        if (step != null && !step.matches("best|\\+?[0-9]{1,18}")) {
+            throw new CommandFailure(CommandFailure.USAGE, "--step " + step + ": give the number of a step, or best");
+        }
         Path target = out.toAbsolutePath().normalize();
-        DownloadFolder.requireAbsent(target);
+        if (form.isGguf()) {
+            GgufFiles.requireAbsent(target);
+            GgufFiles.requireQuotable(target.getFileName().toString());
+        } else {
+            DownloadFolder.requireAbsent(target);
+        }
         ApiClient client = cluster.client();
         JsonNode job = wait ? awaitSuccess(client) : client.job(id);
         for (int restarts = 0; ; restarts++) {
@@ -87,24 +97,60 @@ public final class DownloadCommand implements Callable<Integer> {
         return 0;
     }
 
+    private String query(Path target) {
+        return "dtype=" + encode(form.typeName())
+                + (step == null ? "" : "&step=" + encode(step))
+                + (form.isAdapter() ? "&adapter=true" : "")
+                + (form.isGguf()
+                        ? "&format=gguf&file=" + encode(target.getFileName().toString())
+                        : "")
+                + "&name=" + encode(form.title(target));
+    }
+
+    private static String encode(String value) {
+        return URLEncoder.encode(value, StandardCharsets.UTF_8);
+    }
+
     private void download(ApiClient client, Path target) throws IOException {
-        String title = name == null ? target.getFileName().toString() : name;
-        String query = "dtype=" + dtype + (step == null ? "" : "&step=" + step) + "&name="
-                + URLEncoder.encode(title, StandardCharsets.UTF_8);
-        try (ArchiveStream archive = new ArchiveStream(extraQuery -> client.download(id, query + extraQuery), err());
-                DownloadFolder folder = new DownloadFolder(target, archive.size())) {
-            archive.notes().forEach(err()::println);
-            String total = Hub.formatSize(archive.size());
-            int files;
-            try (ProgressLine line = Invocation.of(spec).progress("downloading")) {
-                files = folder.unpack(
-                        archive,
-                        () -> line.show(
-                                archive.received(),
-                                archive.size(),
-                                Hub.formatSize(archive.received()) + " of " + total));
+        String query = query(target);
+        try (ArchiveStream archive = new ArchiveStream(extraQuery -> client.download(id, query + extraQuery), err())) {
+            if ((form.isAdapter() || form.isGguf()) && !archive.followsForm()) {
+                throw new CommandFailure(
+                        CommandFailure.FAILED,
+                        "the cluster has an earlier release, which serves no adapter or GGUF file: upgrade it, or"
+                                + " leave out --adapter and --format");
             }
-            err().println("Downloaded and verified " + files + (files == 1 ? " file, " : " files, ") + total + ".");
+            archive.notes().forEach(err()::println);
+            err().println("Downloaded and verified " + receive(archive, target) + ", " + Hub.formatSize(archive.size())
+                    + ".");
+        }
+        if (form.isAdapter()) {
+            noteBasePath(target);
+        }
+    }
+
+    /** Returns the words for what has arrived. */
+    private String receive(ArchiveStream archive, Path target) throws IOException {
+        String total = Hub.formatSize(archive.size());
+        try (DownloadFolder folder = new DownloadFolder(target, archive.size());
+                ProgressLine line = Invocation.of(spec).progress("downloading")) {
+            Runnable progress = () ->
+                    line.show(archive.received(), archive.size(), Hub.formatSize(archive.received()) + " of " + total);
+            if (form.isGguf()) {
+                return "the GGUF file, and " + folder.unpackGguf(archive, progress) + " for ollama create";
+            }
+            int files = folder.unpack(archive, progress);
+            return files + (files == 1 ? " file" : " files");
+        }
+    }
+
+    private void noteBasePath(Path adapter) throws IOException {
+        String base = JSON.readTree(adapter.resolve(PeftConfig.FILE).toFile())
+                .path(PeftConfig.BASE_MODEL_KEY)
+                .asText();
+        if (base.startsWith("/") && !Files.isDirectory(Path.of(base))) {
+            err().println("The adapter's base model is " + base
+                    + " on the cluster. On this machine, name your copy of it with --base.");
         }
     }
 

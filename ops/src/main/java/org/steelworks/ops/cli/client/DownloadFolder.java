@@ -10,6 +10,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -23,8 +24,9 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.Store;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.remote.hub.Hub;
+import org.steelworks.ops.run.export.GgufFiles;
 
-/** Unpacks a download into a hidden folder next to its target, and renames that once it is complete. */
+/** Unpacks a download into a hidden folder next to its target, and publishes the files once all are complete. */
 final class DownloadFolder implements Closeable {
     private static final String PREFIX = ".steel-download-";
     private static final Pattern TEMPORARY = Pattern.compile(Pattern.quote(PREFIX) + "([0-9]{1,10})-[0-9a-f]+");
@@ -89,6 +91,22 @@ final class DownloadFolder implements Closeable {
      * @return the number of files
      */
     int unpack(InputStream archive, Runnable progress) throws IOException {
+        int files = extract(archive, progress);
+        publish();
+        return files;
+    }
+
+    /**
+     * Like {@link #unpack}, for an archive whose GGUF file becomes the target.
+     *
+     * @return the Modelfile, which is placed as an export places it
+     */
+    Path unpackGguf(InputStream archive, Runnable progress) throws IOException {
+        extract(archive, progress);
+        return publishGguf();
+    }
+
+    private int extract(InputStream archive, Runnable progress) throws IOException {
         TarArchiveInputStream tar = new TarArchiveInputStream(archive, "UTF-8");
         Set<String> folders = new LinkedHashSet<>();
         byte[] buffer = new byte[BUFFER_BYTES];
@@ -109,7 +127,6 @@ final class DownloadFolder implements Closeable {
         for (String folder : folders) {
             store.syncFolder(folder);
         }
-        publish();
         return files;
     }
 
@@ -144,6 +161,26 @@ final class DownloadFolder implements Closeable {
         requireNotDiscarded();
         requireAbsent(target);
         new AtomicPublish(store).folder("", temporary, target.getFileName().toString());
+    }
+
+    private synchronized Path publishGguf() throws IOException {
+        requireNotDiscarded();
+        String name = target.getFileName().toString();
+        List<String> others = new ArrayList<>(store.list(temporary));
+        if (!others.remove(name) || others.size() != 1) {
+            throw new CommandFailure(
+                    CommandFailure.FAILED,
+                    "the cluster sent other files than " + name
+                            + " and its Modelfile. Nothing was kept; check --cluster and tell its administrator");
+        }
+        GgufFiles.requireAbsent(target);
+        String received = temporary + "/" + others.get(0);
+        Path modelfile = GgufFiles.modelfilePath(target, Files.readAllBytes(target.resolveSibling(received)));
+        // The target comes last, so that a repeated command completes an interrupted one.
+        store.rename(received, modelfile.getFileName().toString());
+        store.rename(temporary + "/" + name, name);
+        store.syncFolder("");
+        return modelfile;
     }
 
     private void requireNotDiscarded() throws InterruptedIOException {

@@ -9,17 +9,14 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
-import org.steelworks.checkpoint.gguf.GgufType;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.core.s3.S3Url;
-import org.steelworks.core.tensor.DType;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.ExportProgress;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.S3Arguments;
 import org.steelworks.ops.remote.s3.S3Output;
-import org.steelworks.ops.run.export.ExportDetails;
 import org.steelworks.ops.run.export.GgufFiles;
 import org.steelworks.ops.run.export.ModelEdits;
 import org.steelworks.ops.run.export.ModelExporter;
@@ -50,19 +47,8 @@ public final class ExportCommand implements Callable<Integer> {
             description = "Folder to create, or the file with --format gguf. May be an s3:// URL.")
     private Path out;
 
-    @Option(
-            names = "--format",
-            paramLabel = "FORMAT",
-            description = "safetensors, or gguf for one file with an Ollama Modelfile beside it"
-                    + " (default: ${DEFAULT-VALUE}).")
-    private String format = "safetensors";
-
-    @Option(
-            names = "--dtype",
-            paramLabel = "TYPE",
-            description = "Data type of the weights: float32 or bfloat16; for GGUF f32, f16, bf16, q8_0 or q4_k_m"
-                    + " (default: ${DEFAULT-VALUE}).")
-    private String dtype = "float32";
+    @Mixin
+    private FormOptions form;
 
     @Option(
             names = "--tokenizer",
@@ -78,18 +64,6 @@ public final class ExportCommand implements Callable<Integer> {
                     + " (default: searched for next to the run and in the current folder).")
     private List<Path> scores = new ArrayList<>();
 
-    @Option(
-            names = "--name",
-            paramLabel = "TEXT",
-            description = "Model name in the model card or GGUF file (default: the name of D).")
-    private String name;
-
-    @Option(
-            names = "--adapter",
-            description =
-                    "Write only the adapter of a LoRA run, in PEFT's format. Without this, it is merged into the model.")
-    private boolean adapter;
-
     @Mixin
     private BaseOption base;
 
@@ -98,11 +72,8 @@ public final class ExportCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        boolean gguf = format.equals("gguf");
-        if (!gguf && !format.equals("safetensors")) {
-            throw new CommandFailure(
-                    CommandFailure.USAGE, "--format " + format + ": the formats are safetensors and gguf");
-        }
+        form.check();
+        boolean gguf = form.isGguf();
         Optional<S3Url> url = S3Url.fromPath(out);
         Object exported;
         if (url.isPresent()) {
@@ -144,41 +115,28 @@ public final class ExportCommand implements Callable<Integer> {
     }
 
     private ModelExport.Report exportFolder(Path target) throws IOException {
-        String title = name == null ? out.toAbsolutePath().getFileName().toString() : name;
-        return exporter().toFolder(title, dtype(dtype), adapter, scores, target);
-    }
-
-    private GgufType ggufType() {
-        return GgufType.of(dtype)
-                .orElseThrow(() -> new CommandFailure(
-                        CommandFailure.USAGE,
-                        "--dtype " + dtype + ": a GGUF file is exported as f32, f16, bf16, q8_0 or q4_k_m"));
+        return exporter().toFolder(form.title(out), form.dtype(), form.isAdapter(), scores, target);
     }
 
     private void printSummary(GgufFiles files, String modelfile) {
         PrintWriter err = spec.commandLine().getErr();
         files.notes().forEach(err::println);
-        err.println("wrote " + files.bytes() + " bytes as " + ggufType().key()
+        err.println("wrote " + files.bytes() + " bytes as " + form.ggufType().key()
                 + String.format(Locale.ROOT, " (%.2f bits per weight)", files.bitsPerWeight()) + ", and " + modelfile
                 + " for ollama create");
     }
 
     private GgufFiles exportGguf(Path target) throws IOException {
-        GgufType type = ggufType();
-        if (adapter) {
-            throw new CommandFailure(CommandFailure.USAGE, "a GGUF file holds the merged model: leave out --adapter");
-        }
         if (!scores.isEmpty()) {
             throw new CommandFailure(CommandFailure.USAGE, "a GGUF file has no model card: leave out --scores");
         }
-        String title = name == null ? String.valueOf(out.getFileName()).replaceFirst("\\.gguf$", "") : name;
-        return exporter().toGguf(title, type, target);
+        return exporter().toGguf(form.title(out), form.ggufType(), target);
     }
 
     private ModelExporter exporter() {
         Path model = checkpoint.path();
         ModelEdits edits = editOptions.edits(checkpoint);
-        if (adapter && !edits.equals(ModelEdits.NONE)) {
+        if (form.isAdapter() && !edits.equals(ModelEdits.NONE)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
                     "--layers, --average-with, --average-last, --add-tokens and --add-special-tokens change the"
@@ -189,11 +147,5 @@ public final class ExportCommand implements Callable<Integer> {
             Invocation.of(spec).note("checking " + model);
         }
         return new ModelExporter(model, base.folder(), tokenizer, edits, new ExportProgress(spec));
-    }
-
-    public static DType dtype(String text) {
-        return ExportDetails.dtype(text)
-                .orElseThrow(() -> new CommandFailure(
-                        CommandFailure.USAGE, "--dtype " + text + ": a model is exported as float32 or bfloat16"));
     }
 }

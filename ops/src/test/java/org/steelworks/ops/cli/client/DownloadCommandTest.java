@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -67,6 +68,8 @@ class DownloadCommandTest {
 
     private static final String EVAL = "kind: eval\neval: {model: model, tasks: [gsm8k], data: data}\n";
 
+    private final List<RunRequest> started = new ArrayList<>();
+
     private RunningServer server;
     private Path clientDir;
     private Path out;
@@ -87,6 +90,13 @@ class DownloadCommandTest {
     void chooseFolder(@TempDir Path folder) throws IOException {
         clientDir = Files.createDirectory(folder.resolve("laptop"));
         out = clientDir.resolve("我的 model");
+    }
+
+    /** The scheduler runs only so many jobs at once. */
+    @AfterEach
+    void endJobs() {
+        started.forEach(this::finish);
+        started.clear();
     }
 
     private CliRun steelAt(String url, Path token, Object... arguments) {
@@ -127,6 +137,7 @@ class DownloadCommandTest {
                 .get();
         assertThat(answer).isInstanceOf(JobAnswer.Accepted.class);
         RunRequest run = server.nextRun();
+        started.add(run);
         Files.createDirectories(run.dir());
         return run;
     }
@@ -140,8 +151,7 @@ class DownloadCommandTest {
 
     @Test
     void shouldIncludeTheMergedAdaptersOfAQloraRun() throws Exception {
-        RunRequest run = submit(RunningServer.RECIPE);
-        TinyLora.writeRun(run.dir(), TinyModel.write(run.dir().resolve("start")), 1, LoraSpec.BaseFormat.NF4);
+        RunRequest run = submitQlora();
         Path exported = clientDir.resolve("exported");
         Steel.ok("export", run.dir(), "--out", exported);
 
@@ -149,6 +159,128 @@ class DownloadCommandTest {
 
         assertThat(out.resolve(MergedAdapterFile.FILE))
                 .hasSameBinaryContentAs(exported.resolve(MergedAdapterFile.FILE));
+    }
+
+    private RunRequest submitQlora() throws Exception {
+        RunRequest run = submit(RunningServer.RECIPE);
+        TinyLora.writeRun(run.dir(), TinyModel.write(run.dir().resolve("start")), 1, LoraSpec.BaseFormat.NF4);
+        return run;
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"float32", "bfloat16"})
+    void shouldEqualTheExportOfAnAdapter(String dtype) throws Exception {
+        RunRequest run = submitQlora();
+
+        CliRun download = steel("download", run.job(), "--out", out, "--adapter", "--dtype", dtype);
+
+        assertDownloaded(download, exportDigests(run.dir(), "--adapter", "--dtype", dtype));
+        assertThat(out.resolve("adapter_model.safetensors")).exists();
+    }
+
+    @Test
+    void shouldEqualTheGgufExportOfEveryType() throws Exception {
+        RunRequest run = submitQlora();
+        Path exported = clientDir.resolveSibling("exported");
+
+        // f16 and bf16 have one size, and the cluster still has the first open when the second is asked for.
+        for (String dtype : List.of("f32", "f16", "bf16", "q8_0", "q4_k_m")) {
+            String file = dtype + "/我的 model.gguf";
+            Steel.ok("export", run.dir(), "--out", exported.resolve(file), "--format=gguf", "--dtype", dtype);
+            CliRun download =
+                    steel("download", run.job(), "--out", clientDir.resolve(file), "--format=gguf", "--dtype", dtype);
+            assertThat(download.exitCode()).as(download.err()).isZero();
+        }
+
+        assertThat(digests(clientDir)).hasSize(10).isEqualTo(digests(exported));
+        assertThat(clientDir.resolve("f32").toFile().list()).hasSize(2);
+    }
+
+    @Test
+    void shouldResumeAGgufFileAndKeepAnotherModelfile() throws Exception {
+        RunRequest run = submitWithCheckpoints(10);
+        RunTokenizer.copy(TinyModel.tokenizer(), run.dir());
+        Path exported = clientDir.resolveSibling("exported");
+        write(exported.resolve("Modelfile"), "mine");
+        write(clientDir.resolve("Modelfile"), "mine");
+        Steel.ok("export", run.dir(), "--out", exported.resolve("m.gguf"), "--format=gguf");
+        Path file = clientDir.resolve("m.gguf");
+
+        try (FaultyRelay relay = new FaultyRelay(server.url(), Fault.CUT, FAULT_OFFSET, 1, () -> null)) {
+            CliRun download = steelAt(
+                    relay.url(), server.tokens.tokenFile(), "download", run.job(), "--out", file, "--format=gguf");
+            assertThat(download.err()).contains("the download resumes", "m.gguf.Modelfile for ollama create");
+        }
+
+        assertThat(digests(clientDir)).hasSize(3).isEqualTo(digests(exported));
+        assertThat(steel("download", run.job(), "--out", file, "--format=gguf").err())
+                .contains("already exists");
+    }
+
+    @Test
+    void shouldRefuseAFormThatTheJobDoesNotHave() throws Exception {
+        RunRequest run = submitWithCheckpoints(10);
+        RunRequest evaluation = submit(EVAL);
+
+        assertRefused(steel("download", run.job(), "--out", out, "--adapter"), "is not a LoRA run");
+        assertRefused(steel("download", run.job(), "--out", out, "--format=gguf"), "needs a tokenizer");
+        assertRefused(steel("download", run.job(), "--out", out, "--format=gguf", "--adapter"), "the merged model");
+        assertRefused(steel("download", run.job(), "--out", out, "--dtype=q8_0"), "float32 or bfloat16");
+        assertRefused(steel("download", run.job(), "--out", out, "--step=last"), "the number of a step, or best");
+        for (String option : List.of("--adapter", "--format=gguf", "--step=best")) {
+            assertRefused(steel("download", evaluation.job(), "--out", out, option), "only a training job");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "format=onnx",
+                "adapter=yes",
+                "dtype=q8_0",
+                "file=a.gguf",
+                "format=gguf&adapter=true",
+                "format=gguf&dtype=q2",
+                "format=gguf&file=a/b",
+                "format=gguf&file=.."
+            })
+    void shouldRefuseAnInvalidFormInTheApi(String query) throws Exception {
+        HttpRequest request = HttpRequest.newBuilder(
+                        URI.create(server.url() + "/api/v1/jobs/pretrain-9999/download?" + query))
+                .header("Authorization", "Bearer " + server.admin)
+                .build();
+
+        HttpResponse<String> response = HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
+
+        assertThat(response.statusCode()).isEqualTo(400);
+        assertThat(response.body()).contains("query parameter");
+    }
+
+    @Test
+    void shouldTakeTheBestStepThatHasAUsableCheckpoint() throws Exception {
+        RunRequest run = submitWithCheckpoints(10, 20, 30);
+        assertBestStep(run, 30, "no usable checkpoint has a validation");
+
+        write(
+                run.dir().resolve("metrics.jsonl"),
+                """
+                {"step":10,"validation_loss":2.5}
+                {"step":15,"validation_loss":1.0}
+                {"step":20,"validation_loss":2.0}
+                {"step":30,"validation_loss":null}
+                """);
+        assertBestStep(run, 20, "step 15 has the best validation, but no checkpoint");
+
+        Files.delete(run.dir().resolve("checkpoints/step-00000020/buckets-node-w0.safetensors"));
+        assertBestStep(run, 10, "step 20 has a better validation, but cannot be used");
+    }
+
+    private void assertBestStep(RunRequest run, int step, String note) throws IOException {
+        CliRun download = steel("download", run.job(), "--out", out, "--step", "best");
+
+        assertDownloaded(download, exportDigests(run.dir().resolve("checkpoints/step-000000" + step)));
+        assertThat(download.err()).contains("the model of step " + step, note);
+        new DirectoryStore(clientDir).delete(out.getFileName().toString());
     }
 
     @Test

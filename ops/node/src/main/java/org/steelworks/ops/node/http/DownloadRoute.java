@@ -23,6 +23,7 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.checkpoint.gguf.GgufType;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
@@ -32,12 +33,17 @@ import org.steelworks.ops.run.export.ExportDetails;
 import org.steelworks.ops.transfer.download.DownloadProtocol;
 import org.steelworks.ops.transfer.download.DownloadProtocol.Answer;
 import org.steelworks.ops.transfer.download.DownloadProtocol.Block;
+import org.steelworks.ops.transfer.download.DownloadProtocol.Form;
+import org.steelworks.ops.transfer.download.DownloadProtocol.Gguf;
 import org.steelworks.ops.transfer.download.DownloadProtocol.Opened;
 import org.steelworks.ops.transfer.download.DownloadProtocol.Pending;
 import org.steelworks.ops.transfer.download.DownloadProtocol.Refused;
 
 /** Streams a job's model or results as a tar archive, to the job's owner and to operators. */
 public final class DownloadRoute {
+    /** Tells a client that its choice of a form was not ignored, as an earlier release does. */
+    public static final String FORM_HEADER = "X-Archive-Form";
+
     private static final Logger LOG = LoggerFactory.getLogger(DownloadRoute.class);
     private static final int BLOCK_BYTES = DownloadProtocol.BLOCK_BYTES;
     private static final int PREFETCH_BLOCKS = 4;
@@ -55,31 +61,79 @@ public final class DownloadRoute {
     private final AtomicInteger activeStreams = new AtomicInteger();
 
     /** @param checksums whether each block is followed by its checksum */
-    private record Query(String name, DType dtype, String version, Long step, long offset, boolean checksums) {
+    private record Query(
+            String name, DType dtype, String version, Long step, Form form, long offset, boolean checksums) {
         static Query of(Call call) {
             String name = call.query().getOrDefault("name", call.job().value());
             String version = call.query().get("version");
             long offset = call.longQueryParameter("offset", 0, 0, Long.MAX_VALUE);
             if (!name.matches("\\P{Cntrl}{1,255}")) {
-                throw JsonBody.malformed("the query parameter name is invalid", "Give one line of 1 to 255 characters");
+                throw invalid("name", "Give one line of 1 to 255 characters");
             }
             if (offset % BLOCK_BYTES != 0 || (offset > 0 && version == null)) {
                 throw JsonBody.malformed(
                         "a download cannot resume at offset " + offset,
                         "Give a multiple of " + BLOCK_BYTES + ", and the version from the header X-Archive-Version");
             }
-            DType dtype = ExportDetails.dtype(call.query().getOrDefault("dtype", "float32"))
-                    .orElseThrow(() ->
-                            JsonBody.malformed("the query parameter dtype is invalid", "Give float32 or bfloat16"));
+            Form form = form(call);
+            DType dtype = form.gguf() != null
+                    ? DType.F32
+                    : ExportDetails.dtype(typeName(call))
+                            .orElseThrow(() -> invalid("dtype", "Give float32 or bfloat16"));
             return new Query(
                     name,
                     dtype,
                     version,
-                    call.query().containsKey("step")
+                    call.query().containsKey("step") && !form.best()
                             ? (Long) call.longQueryParameter("step", 0, 0, Long.MAX_VALUE)
                             : null,
+                    form,
                     offset,
                     "true".equals(call.query().get("checksums")));
+        }
+
+        private static Form form(Call call) {
+            String format = call.query().getOrDefault("format", "safetensors");
+            String adapter = call.query().getOrDefault("adapter", "false");
+            if (!format.matches("safetensors|gguf")) {
+                throw invalid("format", "Give safetensors or gguf");
+            }
+            if (!adapter.matches("true|false")) {
+                throw invalid("adapter", "Give true or false");
+            }
+            boolean isGguf = format.equals("gguf");
+            if (isGguf && adapter.equals("true")) {
+                throw JsonBody.malformed("a GGUF file holds the merged model", "Leave out the query parameter adapter");
+            }
+            if (!isGguf && call.query().containsKey("file")) {
+                throw invalid("file", "Give it only with format=gguf");
+            }
+            return new Form(
+                    "best".equals(call.query().get("step")), adapter.equals("true"), isGguf ? gguf(call) : null);
+        }
+
+        private static Gguf gguf(Call call) {
+            String file = call.query().getOrDefault("file", call.job() + ".gguf");
+            if (!file.matches("(?!\\.{1,2}$)[^/\\\\\\p{Cntrl}]{1,255}")) {
+                throw invalid("file", "Give a file name of 1 to 255 characters, without a slash or backslash");
+            }
+            return new Gguf(
+                    GgufType.of(typeName(call))
+                            .orElseThrow(() -> invalid("dtype", "For GGUF, give f32, f16, bf16, q8_0 or q4_k_m")),
+                    file);
+        }
+
+        private static String typeName(Call call) {
+            return call.query().getOrDefault("dtype", "float32");
+        }
+
+        private static RuntimeException invalid(String parameter, String hint) {
+            return JsonBody.malformed("the query parameter " + parameter + " is invalid", hint);
+        }
+
+        /** The value of {@link #FORM_HEADER}. */
+        String formName() {
+            return form.gguf() != null ? "gguf" : form.adapter() ? "adapter" : "default";
         }
     }
 
@@ -114,6 +168,12 @@ public final class DownloadRoute {
             throw JsonBody.malformed(
                     "job " + job.id() + " is of kind " + job.kind() + " and has no checkpoints", "Give no step");
         }
+        if (!query.form().equals(Form.DEFAULT) && !job.trains()) {
+            throw JsonBody.malformed(
+                    "job " + job.id() + " is of kind " + job.kind()
+                            + ", and only a training job has a best step, an adapter or a GGUF file",
+                    "Download it without these choices, or name a training job");
+        }
         if (activeStreams.get() >= MAX_STREAMS) {
             return CompletableFuture.completedFuture(
                     new Pending("this node is busy with " + MAX_STREAMS + " other downloads"));
@@ -121,7 +181,7 @@ public final class DownloadRoute {
         return AskPattern.ask(
                 host,
                 replyTo -> new DownloadProtocol.Open(
-                        job, query.name(), query.dtype(), query.version(), query.step(), replyTo),
+                        job, query.name(), query.dtype(), query.version(), query.step(), query.form(), replyTo),
                 OPEN_TIMEOUT,
                 system.scheduler());
     }
@@ -143,6 +203,11 @@ public final class DownloadRoute {
             throw ErrorCode.NOT_DOWNLOADABLE.exception(
                     "the control node that runs the jobs has an earlier release, which serves only the newest checkpoint",
                     "Upgrade that node, or give no step");
+        }
+        if (!query.form().equals(Form.DEFAULT) && !archive.followsForm()) {
+            throw ErrorCode.NOT_DOWNLOADABLE.exception(
+                    "the control node that runs the jobs has an earlier release, which serves no best step, adapter or GGUF file",
+                    "Upgrade that node, or download without these choices");
         }
         if (query.offset() >= archive.bytes()) {
             throw JsonBody.malformed("the archive has only " + archive.bytes() + " bytes", "Give a smaller offset");
@@ -185,6 +250,7 @@ public final class DownloadRoute {
                         "Content-Disposition",
                         "attachment; filename=\"" + call.job() + (query.step() == null ? "" : "-step-" + query.step())
                                 + ".tar\""))
+                .addHeader(RawHeader.create(FORM_HEADER, query.formName()))
                 .addHeader(RawHeader.create("X-Archive-Version", archive.version()))
                 .addHeader(RawHeader.create("X-Archive-Bytes", Long.toString(archive.bytes())));
         for (String note : archive.notes().stream().limit(MAX_NOTES).toList()) {

@@ -2,6 +2,7 @@ package org.steelworks.ops.transfer.download;
 
 import java.util.List;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.checkpoint.gguf.GgufType;
 import org.steelworks.core.job.JobMessage;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.tensor.DType;
@@ -26,6 +27,20 @@ public final class DownloadProtocol {
         return archive.notes().stream().anyMatch(note -> note.endsWith(stepNote(step)));
     }
 
+    /**
+     * The choices of a download that an earlier host ignores.
+     *
+     * @param best whether to take the checkpoint with the best validation
+     * @param adapter whether to take only the adapter of a LoRA run
+     * @param gguf null for safetensors
+     */
+    public record Form(boolean best, boolean adapter, Gguf gguf) {
+        public static final Form DEFAULT = new Form(false, false, null);
+    }
+
+    /** @param file the name of the GGUF file, which its Modelfile repeats */
+    public record Gguf(GgufType type, String file) {}
+
     /** A request to the host. */
     public sealed interface Command extends JobMessage {}
 
@@ -35,9 +50,15 @@ public final class DownloadProtocol {
      * @param name the model card's title
      * @param version the archive version of a download to resume, or null for the newest
      * @param step the step of a training job's checkpoint, or null for the newest
+     * @param form an earlier node sends none
      */
-    public record Open(JobView job, String name, DType dtype, String version, Long step, ActorRef<Answer> replyTo)
-            implements Command {}
+    public record Open(
+            JobView job, String name, DType dtype, String version, Long step, Form form, ActorRef<Answer> replyTo)
+            implements Command {
+        public Open {
+            form = form == null ? Form.DEFAULT : form;
+        }
+    }
 
     /** Reads the block that starts at {@code offset} of an open archive. */
     public record Read(String version, long offset, ActorRef<Answer> replyTo) implements Command {}
@@ -50,8 +71,9 @@ public final class DownloadProtocol {
      *
      * @param version identifies the content: archives with the same version are byte-identical on every node
      * @param notes messages for the user
+     * @param followsForm false from an earlier host, which ignores {@link Open#form}
      */
-    public record Opened(String version, long bytes, List<String> notes) implements Answer {}
+    public record Opened(String version, long bytes, List<String> notes, boolean followsForm) implements Answer {}
 
     /** The archive is not open yet; the same request has to be sent again. */
     public record Pending(String reason) implements Answer {}

@@ -39,7 +39,14 @@ final class Downloads {
             Cause.CHANGED, "the job's files have changed since the download started", "Start the download again");
 
     /** Identifies a request when it is repeated. */
-    private record Key(JobId job, long changedMs, String name, DType dtype, String version, Long step) {}
+    private record Key(
+            JobId job,
+            long changedMs,
+            String name,
+            DType dtype,
+            String version,
+            Long step,
+            DownloadProtocol.Form form) {}
 
     private final Map<Key, CompletableFuture<Answer>> opening = new ConcurrentHashMap<>();
     private final OpenArchives archives = new OpenArchives(System::nanoTime);
@@ -75,7 +82,8 @@ final class Downloads {
                 request.name(),
                 request.dtype(),
                 request.version(),
-                request.step());
+                request.step(),
+                request.form());
         CompletableFuture<Answer> work = opening.get(key);
         if (work == null && opening.size() >= OpenArchives.MAX_OPEN) {
             return CompletableFuture.completedFuture(BUSY);
@@ -119,6 +127,7 @@ final class Downloads {
                         request.name(),
                         request.dtype(),
                         request.step(),
+                        request.form(),
                         damaged.faults(),
                         owner != null && owner.confined()));
         if (request.version() != null

@@ -99,7 +99,7 @@ final class JobFiles {
 
     private void add(RunKind kind, String archiveDir, JobFolder folder) throws IOException {
         switch (kind) {
-            case PRETRAIN, SFT, DPO, GRPO -> models.addTo(contents, archiveDir, folder);
+            case PRETRAIN, SFT, DPO, GRPO -> models.addTo(contents, archiveDir, folder, kind);
             case PREPARE -> addDocuments(archiveDir, folder);
             case EVAL -> addScores(archiveDir, folder);
             case VERIFY -> {

@@ -13,6 +13,8 @@ import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.catalog.NewerCopy;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.StatePart;
+import org.steelworks.checkpoint.gguf.GgufExport;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.ExportFile;
 import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
 import org.steelworks.checkpoint.huggingface.MergedAdapterFile;
@@ -25,11 +27,13 @@ import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.recipe.RunInputCopies;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.remote.hub.RecordedModels;
 import org.steelworks.ops.run.export.ExportDetails;
+import org.steelworks.ops.run.export.GgufFiles;
 import org.steelworks.ops.run.export.RunSource;
 import org.steelworks.ops.run.files.AuditFile;
 import org.steelworks.ops.run.folder.RunFolder;
@@ -38,18 +42,21 @@ import org.steelworks.ops.run.start.RunTokenizer;
 import org.steelworks.ops.run.trust.ModelTrust;
 import org.steelworks.ops.run.trust.TrustText;
 import org.steelworks.ops.transfer.download.DownloadProtocol.Cause;
+import org.steelworks.ops.transfer.download.DownloadProtocol.Form;
+import org.steelworks.ops.transfer.download.DownloadProtocol.Gguf;
 
 /**
  * The export of a run's checkpoint.
  *
  * @param title the model card's title
- * @param wantedStep the checkpoint's step, or null for the newest
+ * @param wantedStep the checkpoint's step, or null for the newest or the best
  * @param damaged see {@link DamagedCheckpoints#faults}
  * @param confined whether a missing base model is fetched without the node's hub token
  */
-record ModelFiles(String title, DType dtype, Long wantedStep, Map<String, String> damaged, boolean confined) {
+record ModelFiles(
+        String title, DType dtype, Long wantedStep, Form form, Map<String, String> damaged, boolean confined) {
     /** Adds the export under the folder {@code archiveDir}. Adds nothing if the run has no checkpoint. */
-    void addTo(ArchiveContents contents, String archiveDir, JobFolder run) throws IOException {
+    void addTo(ArchiveContents contents, String archiveDir, JobFolder run, RunKind kind) throws IOException {
         try {
             NewerCopy.requireCurrent(run.root());
         } catch (NewerCopy.Behind e) {
@@ -65,10 +72,10 @@ record ModelFiles(String title, DType dtype, Long wantedStep, Map<String, String
             CheckpointLocation.SearchResult found = null;
             ModelFolder model;
             try {
-                found = CheckpointLocation.newest(
-                        searchRoot,
-                        step -> wantedStep == null || step == wantedStep,
-                        checkpoint -> damaged.get(identity(checkpoint)));
+                found = form.best()
+                        ? BestCheckpoint.find(run, kind, searchRoot, this::knownFault)
+                        : CheckpointLocation.newest(
+                                searchRoot, step -> wantedStep == null || step == wantedStep, this::knownFault);
                 new RecordedModels(confined).fetch(RecordedModels.missingBase(searchRoot), note -> {});
                 model = contents.keepOpen(ModelFolder.openVerifying(found));
             } catch (NoSuchFileException | FormatException e) {
@@ -87,6 +94,10 @@ record ModelFiles(String title, DType dtype, Long wantedStep, Map<String, String
         }
     }
 
+    private String knownFault(CheckpointFolder checkpoint) {
+        return damaged.get(identity(checkpoint));
+    }
+
     private void add(
             ArchiveContents contents, String archiveDir, JobFolder run, ModelFolder model, CheckpointFolder checkpoint)
             throws IOException {
@@ -103,6 +114,11 @@ record ModelFiles(String title, DType dtype, Long wantedStep, Map<String, String
         if (ExportDetails.hasTokenizer(tokenizer)) {
             model.checkTokenizer(tokenizer);
 
+        } else if (form.gguf() != null) {
+            throw new DownloadRefusal(
+                    Cause.UNREADABLE,
+                    "a GGUF file needs a tokenizer, and the folder of job " + archiveDir + " has none",
+                    "Download the model as safetensors, and give that folder to steel export --format gguf with --tokenizer");
         } else {
             contents.note(archiveDir + ": the model has no tokenizer, because the job's folder has none");
             tokenizer = null;
@@ -114,11 +130,6 @@ record ModelFiles(String title, DType dtype, Long wantedStep, Map<String, String
             contents.note(archiveDir + ": " + ExportDetails.UNKNOWN_LICENCE);
             return ModelLicence.NONE;
         });
-        ModelExport.Settings settings = new ModelExport.Settings(
-                dtype,
-                ModelExport.DEFAULT_SHARD_BYTES,
-                tokenizer,
-                ExportDetails.card(title, licence, Optional.of(trust), model, run.root(), List.of(run.root())));
         String identity = identity(checkpoint);
         WeightSource weights = model.source().readingWith((parameter, first, out) -> {
             try {
@@ -127,15 +138,26 @@ record ModelFiles(String title, DType dtype, Long wantedStep, Map<String, String
                 throw new DamagedCheckpoints.Damage(identity, e);
             }
         });
+        if (form.gguf() != null) {
+            addGguf(contents, archiveDir, planGguf(model, licence, trust, conventions), weights, identity);
+            return;
+        }
 
+        ModelExport.Settings settings = new ModelExport.Settings(
+                dtype,
+                ModelExport.DEFAULT_SHARD_BYTES,
+                tokenizer,
+                ExportDetails.card(title, licence, Optional.of(trust), model, run.root(), List.of(run.root())));
         Optional<SourceFolder> source = RunSource.find(
                 model.source(),
                 model.spec(),
                 run.root(),
                 new RecordedModels(confined).hub(),
                 note -> contents.note(archiveDir + ": " + note));
-        List<ExportFile> files = new ModelExport(settings, conventions.forExport(), source)
-                .files(conventions.withTokenIds(model.spec()), weights);
+        ModelExport export = new ModelExport(settings, conventions.forExport(), source);
+        List<ExportFile> files = form.adapter()
+                ? export.adapterFiles(adapterOf(model, archiveDir))
+                : export.files(conventions.withTokenIds(model.spec()), weights);
         if (tokenizer != null) {
             List<String> names = files.stream().map(ExportFile::name).toList();
             TokenizerFiles.leftOut(tokenizer, source.map(SourceFolder::folder), names, false)
@@ -146,6 +168,57 @@ record ModelFiles(String title, DType dtype, Long wantedStep, Map<String, String
                     file.name().endsWith(".safetensors") || file.name().equals(MergedAdapterFile.FILE);
             contents.add(archiveDir, file, hasWeights ? identity : digest(file));
         }
+    }
+
+    private static AdaptedModel adapterOf(ModelFolder model, String job) {
+        if (model.source() instanceof AdaptedModel adapted) {
+            return adapted;
+        }
+        throw new DownloadRefusal(
+                Cause.UNREADABLE, "job " + job + " is not a LoRA run, so it has no adapter", "Leave out --adapter");
+    }
+
+    private GgufFiles.Plan planGguf(ModelFolder model, ModelLicence licence, Trust trust, ModelConventions conventions)
+            throws IOException {
+        if (model.source() instanceof AdaptedModel adapted) {
+            // This reads the whole base, which takes longer than a client waits for a block.
+            adapted.checkBase();
+        }
+        Gguf gguf = form.gguf();
+        try {
+            return GgufFiles.plan(title, licence, Optional.of(trust), model, conventions, gguf.type(), gguf.file());
+        } catch (FormatException e) {
+            throw noGguf(e);
+        }
+    }
+
+    private void addGguf(
+            ArchiveContents contents, String archiveDir, GgufFiles.Plan plan, WeightSource weights, String identity)
+            throws IOException {
+        String name = form.gguf().file();
+        GgufExport.Streamed gguf = plan.export().stream(weights, name);
+        plan.notes(gguf.report()).forEach(note -> contents.note(archiveDir + ": " + note));
+        ExportFile file = new ExportFile(name, gguf.file().size(), (position, out) -> {
+            try {
+                gguf.file().content().read(position, out);
+            } catch (FormatException e) {
+                throw noGguf(e);
+            }
+        });
+        contents.add(archiveDir, file, identity + " " + gguf.headerDigest().hex());
+        String modelfileName = GgufFiles.modelfileNames(name).stream()
+                .filter(candidate -> !candidate.equals(name))
+                .findFirst()
+                .orElseThrow();
+        ExportFile modelfile = ExportFile.of(modelfileName, plan.modelfile());
+        contents.add(archiveDir, modelfile, digest(modelfile));
+    }
+
+    private static DownloadRefusal noGguf(FormatException cause) {
+        return new DownloadRefusal(
+                Cause.UNREADABLE,
+                "the model cannot be written as this GGUF file: " + cause.getMessage(),
+                "Without --format gguf, the download is a Hugging Face folder");
     }
 
     private static ModelConventions conventions(

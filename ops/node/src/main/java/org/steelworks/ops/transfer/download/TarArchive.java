@@ -29,7 +29,7 @@ final class TarArchive implements Archive {
         for (ExportFile file : contents.files()) {
             offset = append(append(offset, ExportFile.of(file.name(), header(file))), file);
         }
-        this.metadata = new Opened(contents.version(), offset + 2 * RECORD, contents.notes());
+        this.metadata = new Opened(contents.version(), offset + 2 * RECORD, contents.notes(), true);
     }
 
     private long append(long offset, ExportFile part) {

@@ -26,7 +26,8 @@ class EarlierDownloadHostTest {
         return Behaviors.receiveMessage(command -> {
             if (command instanceof DownloadProtocol.Open open) {
                 open.replyTo()
-                        .tell(new DownloadProtocol.Opened("v", 1, List.of("pretrain-0001: the model of step 20")));
+                        .tell(new DownloadProtocol.Opened(
+                                "v", 1, List.of("pretrain-0001: the model of step 20"), false));
             } else if (command instanceof DownloadProtocol.Read read) {
                 read.replyTo().tell(new DownloadProtocol.Block(new byte[1], ""));
             }
@@ -35,13 +36,13 @@ class EarlierDownloadHostTest {
     }
 
     private static HttpResponse download(
-            RunningServer server, ActorRef<DownloadProtocol.Command> host, JobId job, String step) {
+            RunningServer server, ActorRef<DownloadProtocol.Command> host, JobId job, String parameter, String value) {
         DownloadRoute route = new DownloadRoute(
                 server.system(), server.scheduler, StatusBoard.source(server.board, server.system()), host);
         Call call = new Call(
                 HttpRequest.create(),
                 Map.of("id", job.value()),
-                Map.of("step", step),
+                Map.of(parameter, value),
                 server.tokens.byToken(server.admin).orElseThrow(),
                 "request",
                 new byte[0]);
@@ -61,11 +62,15 @@ class EarlierDownloadHostTest {
             ActorRef<DownloadProtocol.Command> host =
                     server.system().systemActorOf(earlierHost(), "earlier-host", Props.empty());
 
-            assertThat(download(server, host, job, "20").getHeader("X-Archive-Version"))
+            assertThat(download(server, host, job, "step", "20").getHeader("X-Archive-Version"))
                     .isPresent();
-            for (String other : List.of("0", "2", "10", "200")) {
-                assertThatThrownBy(() -> download(server, host, job, other)).hasMessageContaining("an earlier release");
+            for (String other : List.of("0", "2", "10", "200", "best")) {
+                assertThatThrownBy(() -> download(server, host, job, "step", other))
+                        .hasMessageContaining("an earlier release");
             }
+            Map.of("adapter", "true", "format", "gguf").forEach((parameter, value) -> assertThatThrownBy(
+                            () -> download(server, host, job, parameter, value))
+                    .hasMessageContaining("an earlier release"));
         }
     }
 }

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.checkpoint.huggingface.ExportFile;
 import org.steelworks.checkpoint.huggingface.SourceFolder;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.ops.testkit.TinyWrapper;
@@ -25,7 +26,8 @@ class ModelFilesTest {
         Path out = Files.createDirectory(folder.resolve("out"));
 
         try (ArchiveContents contents = new ArchiveContents()) {
-            new ModelFiles("tiny", DType.BF16, null, Map.of(), true).addTo(contents, "out", new JobFolder(run));
+            new ModelFiles("tiny", DType.BF16, null, DownloadProtocol.Form.DEFAULT, Map.of(), true)
+                    .addTo(contents, "out", new JobFolder(run), RunKind.SFT);
             for (ExportFile file : contents.files()) {
                 ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
                 file.content().read(0, bytes);

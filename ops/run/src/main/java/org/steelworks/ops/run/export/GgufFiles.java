@@ -63,27 +63,74 @@ public record GgufFiles(Path file, Path modelfile, long bytes, double bitsPerWei
             GgufType type,
             Path target)
             throws IOException {
+        Path file = target.toAbsolutePath().normalize();
+        String name = file.getFileName().toString();
+        Plan plan = plan(title, licence, trust, model, conventions, type, name);
+        requireAbsent(file);
+        Path modelfile = modelfilePath(file, plan.modelfile());
+
+        Store store = new DirectoryStore(file.getParent());
+        store.makeFolder("");
+        GgufExport.Report report = plan.export().write(weights, store, name);
+        new AtomicPublish(store).file("", modelfile.getFileName().toString(), plan.modelfile());
+        return new GgufFiles(file, modelfile, report.bytes(), report.bitsPerWeight(), plan.notes(report));
+    }
+
+    /** Everything of an export but its weights. */
+    public static final class Plan {
+        private final GgufExport export;
+        private final byte[] modelfile;
+        private final GgufTokenizer tokenizer;
+        private final List<String> notes;
+
+        private Plan(GgufExport export, byte[] modelfile, GgufTokenizer tokenizer, List<String> notes) {
+            this.export = export;
+            this.modelfile = modelfile;
+            this.tokenizer = tokenizer;
+            this.notes = notes;
+        }
+
+        public GgufExport export() {
+            return export;
+        }
+
+        public byte[] modelfile() {
+            return modelfile;
+        }
+
+        /** Messages for the user, one sentence each. */
+        public List<String> notes(GgufExport.Report report) {
+            List<String> all = new ArrayList<>(notes);
+            all.addAll(GgufFiles.notes(export.architecture(), tokenizer, report));
+            return all;
+        }
+    }
+
+    /**
+     * Runs the checks of {@link #export} on a model, and reads no weight.
+     *
+     * @param name the name of the GGUF file
+     */
+    public static Plan plan(
+            String title,
+            ModelLicence licence,
+            Optional<Trust> trust,
+            ModelFolder model,
+            ModelConventions conventions,
+            GgufType type,
+            String name)
+            throws IOException {
         GgufArchitecture architecture = GgufArchitecture.of(model.spec());
         if (conventions.tokenizer().isEmpty()) {
             throw new NoSuchFileException("a GGUF file needs a tokenizer, and none was found for " + model.name()
                     + ": give one with --tokenizer");
         }
-        Path file = target.toAbsolutePath().normalize();
-        requireAbsent(file);
-        String name = file.getFileName().toString();
-        if (UNQUOTABLE.matcher(name).find()) {
-            throw new FormatException("a Modelfile cannot name a file with a quotation mark or an invisible character:"
-                    + " choose another name for --out");
-        }
+        requireQuotable(name);
         GgufTokenizer ggufTokenizer = GgufTokenizer.read(conventions.withTokenIds(model.spec()), conventions);
         List<String> notes = new ArrayList<>(ggufTokenizer.notes());
         GgufSampling sampling = GgufSampling.of(conventions.forExport().generationConfig());
         byte[] text = (modelfile(name, ggufTokenizer) + sampling.parameters() + licenceCommands(licence, notes))
                 .getBytes(StandardCharsets.UTF_8);
-        Path modelfile = modelfilePath(file, text);
-
-        Store store = new DirectoryStore(file.getParent());
-        store.makeFolder("");
         Map<String, Object> metadata =
                 new HashMap<>(sampling.metadata(model.spec().maxPositions()));
         trust.ifPresent(known -> {
@@ -91,12 +138,22 @@ public record GgufFiles(Path file, Path modelfile, long bytes, double bitsPerWei
             metadata.put("steelworks.trust.description", TrustText.forExport(known));
         });
         String modelName = ggufTokenizer.stripping().modelName(title, notes::add);
-        GgufExport.Report report = new GgufExport(
-                        modelName, licence, metadata, architecture, ggufTokenizer.vocabulary(), type)
-                .write(weights, store, name);
-        new AtomicPublish(store).file("", modelfile.getFileName().toString(), text);
-        notes.addAll(notes(architecture, ggufTokenizer, report));
-        return new GgufFiles(file, modelfile, report.bytes(), report.bitsPerWeight(), notes);
+        GgufExport export =
+                new GgufExport(modelName, licence, metadata, architecture, ggufTokenizer.vocabulary(), type);
+        return new Plan(export, text, ggufTokenizer, notes);
+    }
+
+    /** @throws FormatException if a Modelfile cannot name a GGUF file of this name */
+    public static void requireQuotable(String name) {
+        if (UNQUOTABLE.matcher(name).find()) {
+            throw new FormatException("a Modelfile cannot name a file with a quotation mark or an invisible character:"
+                    + " choose another name for --out");
+        }
+    }
+
+    /** The model's name in a GGUF file, unless the user chooses one. */
+    public static String defaultTitle(String file) {
+        return file.replaceFirst("\\.gguf$", "");
     }
 
     /** Returns the candidate Modelfile names for a GGUF file, in order of preference. */
@@ -104,8 +161,11 @@ public record GgufFiles(Path file, Path modelfile, long bytes, double bitsPerWei
         return List.of(MODELFILE, file + "." + MODELFILE);
     }
 
-    /** An existing Modelfile may belong to another export or have the user's changes, so it is never replaced. */
-    private static Path modelfilePath(Path file, byte[] text) throws IOException {
+    /**
+     * Returns where to write the Modelfile of a GGUF file. An existing one may belong to another export or have the user's
+     * changes, so it is never replaced.
+     */
+    public static Path modelfilePath(Path file, byte[] text) throws IOException {
         List<Path> paths = modelfileNames(file.getFileName().toString()).stream()
                 .map(file::resolveSibling)
                 .toList();
@@ -120,7 +180,7 @@ public record GgufFiles(Path file, Path modelfile, long bytes, double bitsPerWei
         throw alreadyExists(paths.get(paths.size() - 1));
     }
 
-    private static void requireAbsent(Path file) throws FileAlreadyExistsException {
+    public static void requireAbsent(Path file) throws FileAlreadyExistsException {
         if (Files.exists(file)) {
             throw alreadyExists(file);
         }

@@ -8,11 +8,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.run.folder.RunFolder;
 
@@ -24,18 +26,27 @@ import org.steelworks.ops.run.folder.RunFolder;
  */
 public record BestStep(long step, long lastStep, double scoreBefore, double score) {
     public static BestStep of(Path dir, RunSpec.Training run) throws IOException {
-        RunRecord history = RunRecord.read(dir);
-        boolean usesReward = run.kind().hasRewards();
         List<Long> saved = new CheckpointCatalog(checkpoints(dir, run))
                 .list().stream()
                         .filter(CheckpointCatalog.Listing::complete)
                         .map(CheckpointCatalog.Listing::step)
                         .toList();
-        return choose(
-                usesReward ? history.validationRewards() : history.validationLosses(),
-                usesReward,
-                saved,
-                history.steps());
+        return among(saved, RunRecord.read(dir), run.kind());
+    }
+
+    /** Chooses one of the given steps by the score that this kind of run validates with. */
+    public static BestStep among(Collection<Long> saved, RunRecord history, RunKind kind) {
+        return choose(scores(history, kind), kind.hasRewards(), saved, history.steps());
+    }
+
+    /** The best of all validated steps, whether or not it is saved. Empty if no step has a finite score. */
+    public static Optional<Long> overall(RunRecord history, RunKind kind) {
+        BestStep best = among(scores(history, kind).keySet(), history, kind);
+        return Double.isFinite(best.score()) ? Optional.of(best.step()) : Optional.empty();
+    }
+
+    private static NavigableMap<Long, Double> scores(RunRecord history, RunKind kind) {
+        return kind.hasRewards() ? history.validationRewards() : history.validationLosses();
     }
 
     /** Chooses the saved step with the best score, and the latest of equals. Without scores, it is the last step. */
