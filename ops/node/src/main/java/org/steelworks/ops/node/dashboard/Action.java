@@ -1,9 +1,11 @@
 package org.steelworks.ops.node.dashboard;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
+import org.steelworks.ops.node.access.Permissions;
 import org.steelworks.ops.node.status.Alert;
 
 /**
@@ -28,11 +30,15 @@ record Action(String method, String path, String body, String label, String conf
         return new Action("POST", path, body, label, confirmation, null, 0);
     }
 
-    void render(Html html) {
-        render(html, null);
+    void render(Html html, Permissions permissions) {
+        render(html, permissions, null);
     }
 
-    void render(Html html, String style) {
+    /** Renders nothing if the API would refuse the reader's token. */
+    void render(Html html, Permissions permissions, String style) {
+        if (!permissions.allows(method, path)) {
+            return;
+        }
         html.open("span", "class", "action");
         if (field != null) {
             html.open("label").text(field + " ");
@@ -62,10 +68,11 @@ record Action(String method, String path, String body, String label, String conf
         return body.contains("workers") ? "1" : "-1000";
     }
 
-    String toHtml() {
+    /** Returns empty if the API would refuse the reader's token. */
+    Optional<String> toHtml(Permissions permissions) {
         Html html = new Html();
-        render(html);
-        return html.toString();
+        render(html, permissions);
+        return Optional.of(html.toString()).filter(button -> !button.isEmpty());
     }
 
     /** Whether resuming the job now computes its doubtful steps again. */

@@ -14,6 +14,7 @@ import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
+import org.steelworks.ops.node.access.Permissions;
 import org.steelworks.ops.node.status.Alert;
 import org.steelworks.ops.node.status.Branch;
 import org.steelworks.ops.node.status.ClusterSnapshot;
@@ -32,14 +33,14 @@ final class AlertSection {
     private final Html html;
     private final Words words;
     private final ClusterSnapshot snapshot;
-    private final boolean isOperator;
+    private final Permissions permissions;
     private boolean linkToJob = true;
 
     AlertSection(Html html, Words words, ClusterSnapshot snapshot, PageRequest request) {
         this.html = html;
         this.words = words;
         this.snapshot = snapshot;
-        this.isOperator = request.isOperator();
+        this.permissions = request.permissions();
     }
 
     /** Renders all alerts, or a line about their absence. */
@@ -141,9 +142,7 @@ final class AlertSection {
                                     alert.acknowledgement().by()) + " ")
                     .raw(words.age(alert.acknowledgement().atMs()))
                     .close("span");
-            if (isOperator) {
-                Action.acknowledge(List.of(alert), false, words).render(html, Action.MINOR);
-            }
+            Action.acknowledge(List.of(alert), false, words).render(html, permissions, Action.MINOR);
             html.close("p").close("div");
         }
         html.close("details");
@@ -206,8 +205,8 @@ final class AlertSection {
         } else {
             renderActions(alert);
         }
-        if (isOperator && alert.kind().canBeAcknowledged()) {
-            Action.acknowledge(card.alerts(snapshot), true, words).render(html);
+        if (alert.kind().canBeAcknowledged()) {
+            Action.acknowledge(card.alerts(snapshot), true, words).render(html, permissions);
         }
         html.open("span", "class", "since")
                 .text(words.translate("attention.since") + " ")
@@ -300,13 +299,13 @@ final class AlertSection {
 
     private void renderResume(JobView job) {
         if (job.state() == JobState.FAILED || Action.canRepair(job)) {
-            Action.resume(job, words).render(html, Action.MAIN);
+            Action.resume(job, words).render(html, permissions.toControl(job), Action.MAIN);
         }
     }
 
     private void renderActions(Alert alert) {
         if (alert.kind() == Alert.Kind.WORKER_GIVEN_UP) {
-            Action.restart(alert.subject(), words).render(html, Action.MAIN);
+            Action.restart(alert.subject(), words).render(html, permissions, Action.MAIN);
         } else if (alert.kind() == Alert.Kind.WORKER_FAULTY || alert.kind() == Alert.Kind.WORKER_EXCLUDED) {
             boolean inService = alert.kind() == Alert.Kind.WORKER_FAULTY && alert.variant() != Alert.Variant.ABSENT;
             if (!inService && alert.variant() != Alert.Variant.ABSENT) {
@@ -318,9 +317,10 @@ final class AlertSection {
                         "class",
                         "button");
             }
-            Action.exclude(alert.subject(), inService, words).render(html, inService ? Action.MAIN : Action.MINOR);
+            Action.exclude(alert.subject(), inService, words)
+                    .render(html, permissions, inService ? Action.MAIN : Action.MINOR);
         } else if (alert.kind() == Alert.Kind.NODE_LOST) {
-            Action.dismiss(alert.subject(), words).render(html, Action.MINOR);
+            Action.dismiss(alert.subject(), words).render(html, permissions, Action.MINOR);
         }
         snapshot.jobs().stream()
                 .filter(job -> alert.jobs().isEmpty() && job.id().value().equals(alert.subject()))

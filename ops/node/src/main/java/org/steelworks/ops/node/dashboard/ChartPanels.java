@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
+import org.steelworks.ops.node.access.Permissions;
 import org.steelworks.ops.node.http.CurvesRoute;
 import org.steelworks.ops.node.http.RunCurves;
 import org.steelworks.ops.run.curves.CurveAxis;
@@ -17,7 +18,7 @@ import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.scores.ScoreCurve;
 
 /** Lays out the charts of one or several runs, and the controls of their view. {@code charts.js} fills them. */
-record ChartPanels(Html html, Words words) {
+record ChartPanels(Html html, Words words, Permissions permissions) {
     /**
      * A run in the charts.
      *
@@ -139,7 +140,9 @@ record ChartPanels(Html html, Words words) {
 
     private void panel(String name, String title, List<Run> runs) {
         JobView first = runs.get(0).job();
-        boolean opensSamples = runs.size() == 1 && name.equals(MetricNames.LOSS);
+        boolean opensSamples = runs.size() == 1
+                && name.equals(MetricNames.LOSS)
+                && permissions.allows("GET", "/ui/runs/" + first.id() + "/samples");
         html.open("section", "id", "chart-" + name, "data-section", "", "class", "panel")
                 .element("h2", title);
         html.open(

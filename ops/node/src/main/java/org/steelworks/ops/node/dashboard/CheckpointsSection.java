@@ -39,7 +39,11 @@ record CheckpointsSection(Html html, Words words) {
                             .descendingSet())
                     : List.of();
             Page<Long> page = Page.of(steps, request.page(ID), ROWS);
-            table(job, page.rows(), AuditFile.read(run), folder.startsWith(run));
+            table(
+                    job,
+                    page.rows(),
+                    AuditFile.read(run),
+                    folder.startsWith(run) && DownloadButton.isAllowed(job, request.permissions()));
             sections.renderPagination(page, ID, ID, request);
         } catch (IOException e) {
             html.element("p", e.getMessage(), "class", "reason bad");
@@ -61,7 +65,7 @@ record CheckpointsSection(Html html, Words words) {
         return revoked && !stored.isMarked() ? job.trust() : stored;
     }
 
-    /** @param downloadable a download reads only the job's folder */
+    /** @param downloadable a download reads only the job's folder, and needs a permission */
     private void table(JobView job, List<Long> steps, AuditRecord audits, boolean downloadable) {
         Table table = new Table(
                 html,
@@ -75,7 +79,7 @@ record CheckpointsSection(Html html, Words words) {
                 words.translate("checkpoints.none"));
         for (long step : steps) {
             Trust trust = trustAt(step, job, audits);
-            String url = "/ui/runs/" + job.id() + "/download?step=" + step;
+            String url = DownloadButton.path(job) + "?step=" + step;
             table.row(
                     Long.toString(step),
                     "#" + Words.count(step),

@@ -216,10 +216,13 @@ public final class Dashboard {
     }
 
     private CompletionStage<HttpResponse> run(Call call) {
-        return state.snapshot()
+        return state.snapshot().thenCompose(snapshot -> run(call, snapshot, findJob(snapshot, call)));
+    }
+
+    private CompletionStage<HttpResponse> run(Call request, ClusterSnapshot snapshot, JobView job) {
+        return history.withForkAccess(request, job)
                 .thenComposeAsync(
-                        snapshot -> {
-                            JobView job = findJob(snapshot, call);
+                        call -> {
                             return visibleCompletions(call, job)
                                     .thenCombineAsync(
                                             ShownRecipe.await(history.recipeValues(job), job.id(), call.requestId()),

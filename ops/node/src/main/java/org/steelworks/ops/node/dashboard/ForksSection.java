@@ -4,6 +4,8 @@ import java.util.Comparator;
 import java.util.List;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
+import org.steelworks.ops.node.access.Permissions;
+import org.steelworks.ops.node.http.HistoryRoutes;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.run.curves.LineChart;
 
@@ -13,13 +15,15 @@ record ForksSection(Html html, Words words) {
     /** The maximum number of jobs in the drop-down list. */
     private static final int MAX_JOB_CHOICES = 100;
 
-    void render(JobView job, ForkTree forkTree, ClusterSnapshot snapshot) {
+    void render(JobView job, ForkTree forkTree, ClusterSnapshot snapshot, Permissions permissions) {
         new Sections(html, words).open("forks", words.translate("forks.title"));
         if (!forkTree.children().isEmpty() || forkTree.step() != null) {
             tree(job, forkTree);
         }
         html.close("section");
-        renderForkForm(job);
+        if (permissions.allows("POST", HistoryRoutes.forkPath(job))) {
+            renderForkForm(job);
+        }
         renderCompareForm(job, snapshot);
     }
 
@@ -85,7 +89,7 @@ record ForksSection(Html html, Words words) {
                 "data-method",
                 "POST",
                 "data-call",
-                "/api/v1/jobs/" + job.id() + "/fork",
+                HistoryRoutes.forkPath(job),
                 "data-fork",
                 "");
         html.element("span", "", "class", "answer", "role", "status")

@@ -87,7 +87,7 @@ record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest r
         if (charted.size() < jobs.size()) {
             html.element("p", words.translate("group.best", charted.size()), "id", "best", "class", "note");
         }
-        new ChartPanels(html, words)
+        new ChartPanels(html, words, request.permissions())
                 .render(charted.stream()
                         .map(job -> ChartPanels.Run.of(job, curves))
                         .toList());

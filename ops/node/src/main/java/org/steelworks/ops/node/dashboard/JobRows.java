@@ -25,7 +25,7 @@ record JobRows(Html html, Words words, ClusterSnapshot snapshot) {
         Table table = open(words.translate(snapshot.jobs().isEmpty() ? "jobs.none" : "jobs.none_such"));
         for (List<JobView> row : page.rows()) {
             if (row.size() == 1) {
-                addJob(table, row.get(0), false);
+                addJob(table, row.get(0), false, request);
             } else {
                 addSweep(table, row, request);
             }
@@ -36,13 +36,13 @@ record JobRows(Html html, Words words, ClusterSnapshot snapshot) {
     }
 
     /** Renders the jobs that a pipeline has created for its stages so far. */
-    void stages(JobView pipeline) {
+    void stages(JobView pipeline, PageRequest request) {
         Path dir = Path.of(pipeline.dir());
         new Sections(html, words).open("stages", words.translate("stages.title"));
         Table table = open(words.translate("stages.none"));
         snapshot.jobs().stream()
                 .filter(job -> dir.equals(Path.of(job.dir()).getParent()))
-                .forEach(job -> addJob(table, job, false));
+                .forEach(job -> addJob(table, job, false, request));
         table.end();
         html.close("section");
     }
@@ -65,14 +65,17 @@ record JobRows(Html html, Words words, ClusterSnapshot snapshot) {
                 emptyText);
     }
 
-    private void addJob(Table table, JobView job, boolean inSweep) {
+    private void addJob(Table table, JobView job, boolean inSweep, PageRequest request) {
         table.row(
                 job.id().value(),
                 heading(job, inSweep),
                 words.badge(job, snapshot),
                 words.cause(job)
                         + (Action.canRepair(job)
-                                ? "<div>" + Action.resume(job, words).toHtml() + "</div>"
+                                ? Action.resume(job, words)
+                                        .toHtml(request.permissions().toControl(job))
+                                        .map(button -> "<div>" + button + "</div>")
+                                        .orElse("")
                                 : ""),
                 progressBar(job.step(), job.steps()),
                 "#" + Sections.timeLeft(snapshot, job),
@@ -154,7 +157,7 @@ record JobRows(Html html, Words words, ClusterSnapshot snapshot) {
                 "#" + jobs.stream().mapToInt(JobView::priority).max().orElseThrow(),
                 words.age(jobs.stream().mapToLong(JobView::changedMs).max().orElseThrow()));
         if (request.isOpen(key)) {
-            jobs.stream().limit(Page.ROWS).forEach(job -> addJob(table, job, true));
+            jobs.stream().limit(Page.ROWS).forEach(job -> addJob(table, job, true, request));
             if (jobs.size() > Page.ROWS) {
                 table.note(groupLink(oldest, words.translate("group.all", Words.count(jobs.size()))));
             }

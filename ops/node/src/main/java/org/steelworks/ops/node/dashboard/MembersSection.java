@@ -78,10 +78,13 @@ record MembersSection(Html html, Words words, Sections sections) {
                             + (ephemeral.contains(member.node()) ? " " + words.ephemeralBadge() : "")
                             + (nodesWithDifferentBuild.contains(member.node()) ? " " + words.buildMismatchBadge() : ""),
                     missing.contains(member.node())
-                            ? Action.dismiss(member.node(), words).toHtml()
+                            ? Action.dismiss(member.node(), words)
+                                    .toHtml(request.permissions())
+                                    .orElse("–")
                             : drained.containsKey(member.node())
                                     ? Action.drain(member.node(), !drained.get(member.node()), words)
-                                            .toHtml()
+                                            .toHtml(request.permissions())
+                                            .orElse("–")
                                     : "–",
                     "#" + workerCounts.getOrDefault(member.node(), 0),
                     node == null || node.busy() == null

@@ -23,7 +23,7 @@ final class OverviewPage {
             tiles(html, sections, words, snapshot);
             sections.filter(JobListSection.Options.of(request));
             new JobRows(html, words, snapshot).jobs(request);
-            sections.workerSummary(snapshot.workers(), MAX_WORKERS);
+            sections.workerSummary(snapshot.workers(), MAX_WORKERS, request.permissions());
             new EventsSection(html, words, request).render(snapshot.events(), MAX_EVENTS, true);
         });
     }

@@ -12,27 +12,27 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.steelworks.ops.node.access.Permissions;
 import org.steelworks.ops.node.http.Call;
-import org.steelworks.ops.node.http.Role;
 
 /**
  * The query parameters of a page: a search text, the opened rows, and the page number of each long table. Invalid
  * values are ignored.
  *
- * @param isOperator whether the reader has the role operator or admin
+ * @param permissions the requests that the page may offer to its reader
  */
-record PageRequest(Map<String, String> query, boolean isOperator) {
+record PageRequest(Map<String, String> query, Permissions permissions) {
     static final PageRequest EMPTY = new PageRequest(Map.of());
 
     private static final String OPEN = "open";
 
-    /** The request of a viewer. */
+    /** The request of a reader who is offered no buttons. */
     PageRequest(Map<String, String> query) {
-        this(query, false);
+        this(query, Permissions.NONE);
     }
 
     static PageRequest of(Call call) {
-        return new PageRequest(call.query(), call.principal().role().includes(Role.OPERATOR));
+        return new PageRequest(call.query(), call.permissions());
     }
 
     /** The search text, or empty to show all rows. */

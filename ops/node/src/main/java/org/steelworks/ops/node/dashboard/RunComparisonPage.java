@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.admin.support.Redaction;
+import org.steelworks.ops.node.access.Permissions;
 import org.steelworks.ops.node.http.RunCurves;
 import org.steelworks.ops.run.history.RunComparison;
 
@@ -49,7 +50,7 @@ record RunComparisonPage(Html html, Words words, List<JobView> jobs) {
     }
 
     private void renderCharts(RunCurves curves, RunComparison comparison) {
-        new ChartPanels(html, words)
+        new ChartPanels(html, words, Permissions.NONE)
                 .render(IntStream.range(0, jobs.size())
                         .mapToObj(i -> ChartPanels.Run.of(jobs.get(i), curves)
                                 .with(i == 0 ? "" : note(comparison.ledgers().get(i - 1)), List.of()))

@@ -12,6 +12,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.admin.support.Redaction;
+import org.steelworks.ops.node.access.Permissions;
 import org.steelworks.ops.node.http.Problem;
 import org.steelworks.ops.node.http.ShownRecipe;
 import org.steelworks.ops.node.metrics.OperatorCounts;
@@ -57,8 +58,16 @@ final class RunPage {
     private final List<RunEvent> events;
     private final Html html;
     private final Sections sections;
+    private final Permissions permissions;
 
-    private RunPage(Words words, JobView job, ClusterSnapshot snapshot, List<RunEvent> events, Html html) {
+    private RunPage(
+            Words words,
+            JobView job,
+            ClusterSnapshot snapshot,
+            List<RunEvent> events,
+            Html html,
+            Permissions permissions) {
+        this.permissions = permissions;
         this.words = words;
         this.job = job;
         this.snapshot = snapshot;
@@ -89,11 +98,11 @@ final class RunPage {
         Words words = new Words(language);
         String path = "/ui/runs/" + job.id();
         return new PageLayout(language, path).withCharts(job.name(), html -> {
-            RunPage page = new RunPage(words, job, snapshot, events, html);
+            RunPage page = new RunPage(words, job, snapshot, events, html, request.permissions());
             new AlertSection(html, words, snapshot, request).renderForJob(job);
             page.renderHeader();
             if (RunKind.ofJob(job.kind()) == RunKind.PIPELINE) {
-                new JobRows(html, words, snapshot).stages(job);
+                new JobRows(html, words, snapshot).stages(job, request);
                 page.renderRecipe(recipe);
                 new EventsSection(html, words, request).render(events, EVENT_ROWS, false);
                 return;
@@ -111,7 +120,7 @@ final class RunPage {
                     .of(job.id(), CompletionsSection.Options.of(request.query()), completions);
             new CheckpointsSection(html, words).render(job, recipe.values(), request);
             page.renderRecipe(recipe);
-            new ForksSection(html, words).render(job, forkTree, snapshot);
+            new ForksSection(html, words).render(job, forkTree, snapshot, request.permissions());
             new AuditSection(html, words).render(Path.of(job.dir()));
             RunFacts facts = snapshot.runs().get(job.id().value());
             new StepTimeSection(html, words).render(facts == null ? List.of() : facts.times());
@@ -138,7 +147,7 @@ final class RunPage {
             PageRequest request) {
         Words words = new Words(language);
         return new PageLayout(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
-            RunPage page = new RunPage(words, job, snapshot, events, html);
+            RunPage page = new RunPage(words, job, snapshot, events, html, request.permissions());
             new AlertSection(html, words, snapshot, request).renderForJob(job);
             page.renderHeader();
             page.progressTiles("tile.questions", "tile.units.under");
@@ -162,7 +171,7 @@ final class RunPage {
             PageRequest request) {
         Words words = new Words(language);
         return new PageLayout(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
-            RunPage page = new RunPage(words, job, snapshot, events, html);
+            RunPage page = new RunPage(words, job, snapshot, events, html, request.permissions());
             new AlertSection(html, words, snapshot, request).renderForJob(job);
             page.renderHeader();
             page.progressTiles("tile.step", "tile.step.under");
@@ -253,7 +262,7 @@ final class RunPage {
         html.open("p", "class", "actions");
         renderActions();
         html.element("a", words.translate("action.log"), "href", path() + "/logs", "class", "button");
-        DownloadButton.render(html, words, job);
+        DownloadButton.render(html, words, job, permissions);
         html.close("p").close("section");
     }
 
@@ -301,7 +310,7 @@ final class RunPage {
         JobState state = job.state();
         if (state == JobState.QUEUED || (state.active() && state != JobState.STOPPING)) {
             Action.post(path() + "/stop", null, words.translate("action.stop"), words.translate("action.stop.sure"))
-                    .render(html);
+                    .render(html, permissions.toControl(job));
             if (job.trains()) {
                 numericAction(
                         "scale",
@@ -319,7 +328,7 @@ final class RunPage {
         }
         boolean resumable = state == JobState.STOPPED || state == JobState.FAILED || Action.canRepair(job);
         if (resumable) {
-            Action.resume(job, words).render(html);
+            Action.resume(job, words).render(html, permissions.toControl(job));
         }
         if ((job.trains() && resumable)
                 || job.cause().arguments().stream().anyMatch(part -> part.is(ReasonCode.CHAPTER_MOVES))) {
@@ -328,7 +337,7 @@ final class RunPage {
                             "{\"new_chapter\":true}",
                             words.translate("action.chapter"),
                             words.translate("action.chapter.sure"))
-                    .render(html);
+                    .render(html, permissions.toControl(job));
         }
         if (state.ended()) {
             new Action(
@@ -339,7 +348,7 @@ final class RunPage {
                             words.translate("action.delete.sure", job.id().value()),
                             null,
                             0)
-                    .render(html);
+                    .render(html, permissions.toControl(job));
         }
     }
 
@@ -352,7 +361,7 @@ final class RunPage {
                         null,
                         field,
                         name.equals("workers") ? Math.max(1, value) : value)
-                .render(html);
+                .render(html, permissions.toControl(job));
     }
 
     private String path() {
@@ -460,7 +469,7 @@ final class RunPage {
                 .filter(event -> event.recoverySeconds() != null && event.step() != null)
                 .map(RunEvent::step)
                 .toList();
-        new ChartPanels(html, words).render(List.of(curves.with("", recoveries)));
+        new ChartPanels(html, words, permissions).render(List.of(curves.with("", recoveries)));
     }
 
     private void renderRecipe(ShownRecipe recipe) {

@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.dashboard;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -8,6 +9,7 @@ import java.util.stream.Stream;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.ops.node.access.Permissions;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.DeviceAlerts;
 import org.steelworks.ops.node.status.RunFacts;
@@ -34,7 +36,7 @@ record Sections(Html html, Words words) {
                 worker -> Stream.of(worker.id(), worker.job(), Objects.toString(worker.lastFailure(), null)),
                 NeedsAttention::worker);
         open("workers", words.translate("workers.title"));
-        workers(page.rows(), emptyText(request, "workers.none"));
+        workers(page.rows(), emptyText(request, "workers.none"), request.permissions());
         renderPagination(page, "workers", "workers", request);
         close();
     }
@@ -43,10 +45,10 @@ record Sections(Html html, Words words) {
      * Renders all workers if they fit on one page. Otherwise renders {@code limit} workers, starting with those that
      * need attention, and a link to the full list.
      */
-    void workerSummary(List<WorkerView> all, int limit) {
+    void workerSummary(List<WorkerView> all, int limit, Permissions permissions) {
         boolean fitsOnePage = all.size() <= Page.ROWS;
         open("workers", words.translate("workers.title"));
-        workers(fitsOnePage ? all : problemsFirst(all).subList(0, limit), words.translate("workers.none"));
+        workers(fitsOnePage ? all : problemsFirst(all).subList(0, limit), words.translate("workers.none"), permissions);
         if (!fitsOnePage) {
             html.open("p", "class", "pages");
             html.element("a", words.translate("workers.all", Words.count(all.size())), "href", "/ui/cluster#workers");
@@ -66,7 +68,7 @@ record Sections(Html html, Words words) {
         return words.translate(request.text().isEmpty() ? key : "filter.none");
     }
 
-    private void workers(List<WorkerView> workers, String emptyText) {
+    private void workers(List<WorkerView> workers, String emptyText, Permissions permissions) {
         Table table = new Table(
                 html,
                 words.translate("workers.caption"),
@@ -99,17 +101,24 @@ record Sections(Html html, Words words) {
                     "#" + (worker.generation() == 0 ? "–" : Long.toString(worker.generation())),
                     "#" + worker.restarts(),
                     words.age(worker.progressMs()),
-                    Action.restart(worker.id(), words).toHtml() + " "
-                            + Action.exclude(worker.id(), worker.exclusion() == null, words)
-                                    .toHtml() + " "
-                            + new Html()
-                                    .element(
-                                            "a",
-                                            words.translate("action.log"),
-                                            "href",
-                                            "/ui/workers/" + worker.id() + "/logs"));
+                    workerActions(worker, permissions));
         }
         table.end();
+    }
+
+    private String workerActions(WorkerView worker, Permissions permissions) {
+        List<String> actions = new ArrayList<>();
+        Action.restart(worker.id(), words).toHtml(permissions).ifPresent(actions::add);
+        Action.exclude(worker.id(), worker.exclusion() == null, words)
+                .toHtml(permissions)
+                .ifPresent(actions::add);
+        String log = "/ui/workers/" + worker.id() + "/logs";
+        if (permissions.allows("GET", log)) {
+            actions.add(new Html()
+                    .element("a", words.translate("action.log"), "href", log)
+                    .toString());
+        }
+        return actions.isEmpty() ? "–" : String.join(" ", actions);
     }
 
     /** Formats a job's remaining time at the current rate, or a dash if it is unknown. */

@@ -40,8 +40,12 @@ record AccessGuard(AccessControl access, JobClient jobs, Executor blocking) {
                         blocking);
     }
 
+    static boolean isOwnerOrOperator(JobView job, Tokens.Principal principal) {
+        return principal.owner().owns(job) || principal.role().includes(Role.OPERATOR);
+    }
+
     static JobView requireOwnerOrOperator(JobView job, Tokens.Principal principal) {
-        if (!principal.owner().owns(job) && !principal.role().includes(Role.OPERATOR)) {
+        if (!isOwnerOrOperator(job, principal)) {
             throw ErrorCode.FORBIDDEN.exception(
                     "the token '" + principal.name() + "' did not submit job " + job.id(),
                     "Use the token that submitted it, or a token with the role operator");

@@ -10,6 +10,7 @@ import org.apache.pekko.http.javadsl.model.headers.Cookie;
 import org.apache.pekko.http.javadsl.model.headers.HttpCookiePair;
 import org.apache.pekko.http.javadsl.model.headers.TimeoutAccess;
 import org.steelworks.core.id.JobId;
+import org.steelworks.ops.node.access.Permissions;
 
 /**
  * A request as a handler receives it.
@@ -18,6 +19,7 @@ import org.steelworks.core.id.JobId;
  * @param query the query parameters, with the first value of each name
  * @param principal the caller, or null for public endpoints
  * @param body the whole body, or empty for GET requests and streamed endpoints
+ * @param permissions the other requests that the caller may make
  */
 public record Call(
         HttpRequest request,
@@ -25,7 +27,23 @@ public record Call(
         Map<String, String> query,
         Tokens.Principal principal,
         String requestId,
-        byte[] body) {
+        byte[] body,
+        Permissions permissions) {
+
+    /** Creates a call whose answer offers no other requests. */
+    public Call(
+            HttpRequest request,
+            Map<String, String> params,
+            Map<String, String> query,
+            Tokens.Principal principal,
+            String requestId,
+            byte[] body) {
+        this(request, params, query, principal, requestId, body, Permissions.NONE);
+    }
+
+    Call with(Permissions newPermissions) {
+        return new Call(request, params, query, principal, requestId, body, newPermissions);
+    }
 
     /** Returns the job ID from the path's {@code id} parameter. */
     public JobId job() {

@@ -17,6 +17,10 @@ public record Endpoint(String method, String template, Role role, boolean page, 
         CompletionStage<HttpResponse> handle(Call call);
     }
 
+    boolean admits(Role caller) {
+        return role == null || caller.includes(role);
+    }
+
     /** Creates a GET endpoint, which also accepts the dashboard's cookie. */
     public static Endpoint get(String template, Role role, Handler handler) {
         return new Endpoint("GET", template, role, true, false, handler);

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.slf4j.Logger;
@@ -21,6 +22,7 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.io.LruMap;
+import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.run.finetune.TuningRun;
@@ -37,6 +39,7 @@ public final class HistoryRoutes {
 
     private static final Set<String> FORK_FIELDS = Set.of("at", "set", "skip", "cooldown", "dir", "name", "priority");
 
+    private static final int FORK_ACCESS_TIMEOUT_S = 2;
     private static final Logger LOG = LoggerFactory.getLogger(HistoryRoutes.class);
 
     private final JobClient jobs;
@@ -94,6 +97,32 @@ public final class HistoryRoutes {
                                 null,
                                 0)))
                 .thenComposeAsync(submission -> submit.submit(call, submission), blocking);
+    }
+
+    public static String forkPath(JobView job) {
+        return "/api/v1/jobs/" + job.id() + "/fork";
+    }
+
+    /**
+     * Returns the call without the permission to fork a job whose folder the caller may not read. A fork also checks the
+     * run's inputs, which takes a child process and is too slow for a live page. If the check has no answer in time, the
+     * permission stays.
+     */
+    public CompletionStage<Call> withForkAccess(Call call, JobView job) {
+        JobOwner caller = call.principal().owner();
+        if (!caller.confined() || caller.owns(job) || !call.permissions().allows("POST", forkPath(job))) {
+            return CompletableFuture.completedFuture(call);
+        }
+        return accessGuard
+                .check(call, () -> true, access -> access.reads().allows(folder(job)))
+                .thenApply(readable ->
+                        readable ? call : call.with(call.permissions().without(forkPath(job))))
+                .exceptionally(failure -> {
+                    LOG.debug("It is unknown whether '{}' may fork job {}", caller.name(), job.id(), failure);
+                    return call;
+                })
+                .toCompletableFuture()
+                .completeOnTimeout(call, FORK_ACCESS_TIMEOUT_S, TimeUnit.SECONDS);
     }
 
     private static ForkRequest request(JsonBody body) {

@@ -25,6 +25,7 @@ import org.apache.pekko.stream.Materializer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Futures;
+import org.steelworks.ops.node.access.Permissions;
 
 /**
  * Routes a request to its endpoint, authorizes the caller, reads the body within size and time limits, and converts
@@ -158,7 +159,15 @@ public final class Router {
         request.getUri().query().toList().forEach(pair -> query.putIfAbsent(pair.first(), pair.second()));
         if (endpoint.method().equals("GET")) {
             request.discardEntityBytes(materializer);
-            return endpoint.handler().handle(new Call(request, params, query, principal, id, new byte[0]));
+            return endpoint.handler()
+                    .handle(new Call(
+                            request,
+                            params,
+                            query,
+                            principal,
+                            id,
+                            new byte[0],
+                            principal == null ? Permissions.NONE : permissions(principal)));
         }
         if (endpoint.streamed()) {
             request.getHeader(TimeoutAccess.class)
@@ -181,6 +190,17 @@ public final class Router {
                     }
                     return endpoint.handler().handle(new Call(request, params, query, principal, id, body));
                 });
+    }
+
+    private Permissions permissions(Tokens.Principal principal) {
+        return new Permissions(
+                (method, path) -> routes.stream()
+                        .filter(route -> route.endpoint().method().equals(method)
+                                && route.path().match(path) != null)
+                        .findFirst()
+                        .filter(route -> route.endpoint().admits(principal.role()))
+                        .isPresent(),
+                job -> AccessGuard.isOwnerOrOperator(job, principal));
     }
 
     private static HttpEntity.Strict bodyFailed(Throwable failure) {
@@ -208,7 +228,7 @@ public final class Router {
                     "Send 'Authorization: Bearer TOKEN'; the file named token in the node's folder contains a"
                             + " token");
         }
-        if (!principal.get().role().includes(endpoint.role())) {
+        if (!endpoint.admits(principal.get().role())) {
             throw ErrorCode.FORBIDDEN.exception(
                     "the token '" + principal.get().name() + "' has the role "
                             + principal.get().role().key() + ", and this request needs "

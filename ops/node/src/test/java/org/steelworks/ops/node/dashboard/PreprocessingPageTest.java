@@ -62,7 +62,7 @@ class PreprocessingPageTest {
                 List.of(lost),
                 List.of(new OperatorCounts.Count("text_length_filter", 4321, 4000, 0, 2.0)),
                 ShownRecipe.of(Map.of("prepare.in", "[\"s3://ann:canary@store/<texts>\"]")),
-                PageRequest.EMPTY,
+                SampleRequests.ADMIN,
                 Completions.NONE,
                 null);
 
@@ -88,7 +88,7 @@ class PreprocessingPageTest {
                 List.of(),
                 List.of(),
                 ShownRecipe.of(Map.of()),
-                PageRequest.EMPTY,
+                SampleRequests.ADMIN,
                 Completions.NONE,
                 null);
 

@@ -30,7 +30,7 @@ class TrustPagesTest {
     private final SampleCluster cluster = new SampleCluster();
 
     private String overview() {
-        return OverviewPage.render(Language.EN, cluster.snapshot(), PageRequest.EMPTY);
+        return OverviewPage.render(Language.EN, cluster.snapshot(), SampleRequests.ADMIN);
     }
 
     private static String section(String page, String id) {
@@ -58,7 +58,7 @@ class TrustPagesTest {
                 List.of(),
                 List.of(),
                 ShownRecipe.of(Map.of()),
-                PageRequest.EMPTY,
+                SampleRequests.ADMIN,
                 Completions.NONE,
                 new ForkCache().tree(job, cluster.snapshot()));
     }
@@ -132,7 +132,8 @@ class TrustPagesTest {
     void shouldNotShowAStalledJobAsRunning() {
         cluster.job("a", JobState.RUNNING, Trust.UNKNOWN);
         assertThat(section(overview(), "jobs")).contains("badge good");
-        String later = OverviewPage.render(Language.EN, cluster.snapshotAfter(Duration.ofHours(1)), PageRequest.EMPTY);
+        String later =
+                OverviewPage.render(Language.EN, cluster.snapshotAfter(Duration.ofHours(1)), SampleRequests.ADMIN);
         assertThat(section(later, "jobs")).contains("Stalled").doesNotContain("badge good");
     }
 
@@ -169,7 +170,7 @@ class TrustPagesTest {
         List<Map<String, String>> recipes = Stream.of("1", "2", "3", "4")
                 .map(seed -> Map.of("train.seed", seed))
                 .toList();
-        String page = GroupPage.render(Language.EN, jobs, recipes, new RunCurves(), PageRequest.EMPTY);
+        String page = GroupPage.render(Language.EN, jobs, recipes, new RunCurves(), SampleRequests.ADMIN);
         assertThat(section(page, "group"))
                 .containsSubsequence("/runs/best", "/runs/worse", "/runs/failed", "/runs/spoiled", "Doubtful");
         assertThat(section(page, "means")).contains(">4.0000<");
