@@ -2,11 +2,13 @@ package org.steelworks.core.job;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.schedule.Policy;
+import org.steelworks.core.schedule.TimeLimitRule;
 
 /** Decides requests to stop, resume, reprioritize, scale or delete a job. */
 final class ChangeRule {
@@ -18,8 +20,25 @@ final class ChangeRule {
      * The job changes.
      *
      * @param commandAfterCommit the command to send to its run once the event is committed, or null
+     * @param further the events that are committed together with {@code event}, after it
      */
-    record Change(Job job, JobEvent event, RunCommand commandAfterCommit) implements Outcome {}
+    record Change(Job job, JobEvent event, RunCommand commandAfterCommit, List<JobEvent> further) implements Outcome {
+        Change(Job job, JobEvent event, RunCommand commandAfterCommit) {
+            this(job, event, commandAfterCommit, List.of());
+        }
+
+        Change and(JobEvent next) {
+            return new Change(
+                    job,
+                    event,
+                    commandAfterCommit,
+                    Stream.concat(further.stream(), Stream.of(next)).toList());
+        }
+
+        List<JobEvent> events() {
+            return Stream.concat(Stream.of(event), further.stream()).toList();
+        }
+    }
 
     /**
      * The job is already in the requested state.
@@ -76,6 +95,27 @@ final class ChangeRule {
 
         return new Change(
                 job, new JobEvent.Resumed(table.fence(), nowMs, job.id().value(), resume.newChapter()), null);
+    }
+
+    /**
+     * Adds the time limit to an accepted submission or resume, or refuses it.
+     *
+     * @param asked in seconds, or 0
+     * @param token null if no token's maximum applies
+     */
+    static Outcome withTimeLimit(JobTable table, Outcome outcome, long asked, JobOwner token) {
+        if (!(outcome instanceof Change change)) {
+            return outcome;
+        }
+        TimeLimitRule.Outcome decision = TimeLimitRule.decide(
+                table.time(change.job().id()), asked, token == null ? 0 : token.timeLimitSeconds());
+        if (decision instanceof TimeLimitRule.Refuse refused) {
+            return refuse(Cause.INVALID_ARGUMENT, refused.reason(), refused.hint());
+        }
+        JobEvent first = change.event();
+        return decision instanceof TimeLimitRule.Limit limit
+                ? change.and(new JobEvent.TimeLimited(first.fence(), first.atMs(), first.job(), limit.seconds()))
+                : change;
     }
 
     static Outcome delete(JobTable table, JobScheduler.Delete delete, List<String> kept, long nowMs) {

@@ -76,6 +76,12 @@ record Job(
         return RunKind.ofJob(kind) != RunKind.PIPELINE;
     }
 
+    /** Whether this job is a pipeline, and the other one runs in a stage's folder. */
+    boolean hasStage(Job other) {
+        return RunKind.ofJob(kind) == RunKind.PIPELINE
+                && Path.of(dir).equals(Path.of(other.dir).getParent());
+    }
+
     /** Whether the job computes on the devices of worker slots, with or without a grant. */
     boolean needsDevices() {
         return countsAsRun() && RunKind.ofJob(kind) != RunKind.PREPARE;

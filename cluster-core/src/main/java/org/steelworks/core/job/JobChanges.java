@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.stream.Stream;
+import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.core.recipe.FixedRecipeKeys;
@@ -15,6 +16,7 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.TemplateDefault;
+import org.steelworks.core.schedule.RunningTime;
 
 /** Dispatches a change request to the matching rule. Only {@link #read} opens the files that a recipe names. */
 record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launcher, Allocator allocator, Clock clock) {
@@ -64,7 +66,8 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         long now = clock.millis();
         try {
             if (change instanceof JobScheduler.Submit submit) {
-                return submit(table, submit, readResult, now);
+                return ChangeRule.withTimeLimit(
+                        table, submit(table, submit, readResult, now), submit.timeLimitSeconds(), submit.owner());
             } else if (change instanceof JobScheduler.Revise revise) {
                 return revise(table, revise, readResult, now);
             }
@@ -77,12 +80,13 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
             return ChangeRule.stop(table, stop, now);
         } else if (change instanceof JobScheduler.Resume resume) {
             Job job = table.find(resume.job());
-            return resume.newChapter() && job != null && allocator.waitsForOwnKind(table, job)
+            ChangeRule.Outcome resumed = resume.newChapter() && job != null && allocator.waitsForOwnKind(table, job)
                     ? new ChangeRule.Change(
                             job,
                             new JobEvent.Resumed(table.fence(), now, job.id().value(), true),
                             null)
                     : ChangeRule.resume(table, resume, now);
+            return ChangeRule.withTimeLimit(table, resumed, resume.timeLimitSeconds(), resume.limitedBy());
         } else if (change instanceof JobScheduler.Delete delete) {
             return ChangeRule.delete(table, delete, List.of(), now);
         } else if (change instanceof JobScheduler.FilesDeleted deleted) {
@@ -128,7 +132,9 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         }
         if (outcome instanceof SubmitRule.Refuse refused) {
             JobTable.Submission earlier = table.submission(submit.clientKey());
-            return earlier != null && isDuplicateSubmission(table.find(earlier.job()), submit, readResult)
+            return earlier != null
+                            && hasAskedTimeLimit(table, earlier.job(), submit)
+                            && isDuplicateSubmission(table.find(earlier.job()), submit, readResult)
                     ? new ChangeRule.Unchanged(table.find(earlier.job()), null)
                     : new ChangeRule.Refuse(refused.answer());
         }
@@ -159,9 +165,15 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         Job job = table.find(earlier.job());
         // "steel submit" sends an already resolved recipe, so its text can be compared directly with the job's.
         return SubmitRule.precheck(table, submit, settings) instanceof SubmitRule.Refuse refused
-                        && !SubmitRule.isDuplicateOf(job, submit, submit.recipe(), settings)
+                        && !(hasAskedTimeLimit(table, job.id(), submit)
+                                && SubmitRule.isDuplicateOf(job, submit, submit.recipe(), settings))
                 ? new ChangeRule.Refuse(refused.answer())
                 : new ChangeRule.Unchanged(job, null);
+    }
+
+    private static boolean hasAskedTimeLimit(JobTable table, JobId job, JobScheduler.Submit submit) {
+        RunningTime time = table.time(job);
+        return submit.timeLimitSeconds() == 0 || (time != null && time.limitSeconds() == submit.timeLimitSeconds());
     }
 
     private static ChangeRule.Outcome unknownKey(String key) {

@@ -8,6 +8,7 @@ import org.steelworks.core.device.Trust;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.home.JobHome;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.schedule.RunningTime;
 import org.steelworks.core.schedule.StartRule;
 import org.steelworks.core.witness.JournalMark;
 import org.steelworks.core.witness.Recovery;
@@ -280,6 +281,15 @@ public sealed interface JobEvent {
     record KindFound(long fence, long atMs, String job, DeviceKind kind) implements JobEvent {}
 
     record Exempted(long fence, long atMs, String job, boolean exempt) implements JobEvent {}
+
+    /** The job's total running time is limited. The time counts from its first such event on. */
+    record TimeLimited(long fence, long atMs, String job, long seconds) implements JobEvent {}
+
+    /** A job with a time limit still runs. See {@link RunningTime}. */
+    record TimeCounted(long fence, long atMs, String job) implements JobEvent {}
+
+    /** Like {@link StopAsked}, because the time limit of the job or of its pipeline is used up. */
+    record TimeRanOut(long fence, long atMs, String job, Reason cause) implements JobEvent {}
 
     /** The cluster's record of devices has changed. */
     record DevicesChanged(long fence, long atMs, DeviceEvent change) implements JobEvent {}

@@ -13,6 +13,7 @@ import org.steelworks.core.home.Relocation;
 import org.steelworks.core.jobfiles.JobFolder;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.schedule.RunningTime;
 import org.steelworks.core.schedule.WorkerHours;
 import org.steelworks.core.witness.Fact;
 
@@ -40,6 +41,7 @@ public record JobRecord(String id, long version, Live live, Deletion deletion, W
             DeviceKind chosenKind,
             DeviceKind ownKind,
             boolean repair,
+            RunningTime time,
             Result result) {}
 
     /**

@@ -219,14 +219,17 @@ final class JobRequests {
                 folders.delete(table, delete, runs.places().check(table, accepted.job()));
             }
         } else {
-            accept(request, accepted.job(), accepted.event(), accepted.commandAfterCommit());
+            accept(request, accepted);
         }
     }
 
-    private void accept(Change request, Job before, JobEvent event, RunCommand runCommand) {
+    private void accept(Change request, ChangeRule.Change accepted) {
+        Job before = accepted.job();
+        JobEvent event = accepted.event();
+        RunCommand runCommand = accepted.commandAfterCommit();
         JobId id = before.id();
         journal.write(new JournalLink.Write(
-                List.of(event),
+                accepted.events(),
                 () -> {
                     queueChanged.run();
                     if (table.find(id) == null) {
@@ -332,6 +335,7 @@ final class JobRequests {
                 table.latestGeneration(id),
                 table.trust(id),
                 runs.find(id),
-                changes.allocator().shortage(table, job));
+                changes.allocator().shortage(table, job),
+                table.time(id) == null ? null : table.time(id).at(clock.millis()));
     }
 }

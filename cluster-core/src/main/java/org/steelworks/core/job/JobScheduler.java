@@ -90,6 +90,7 @@ public final class JobScheduler {
      * @param inputs the inputs that the job may use, or null for no restriction
      * @param group the name of the job's group, or null
      * @param trialJobs if positive, no job is created. The answer then says whether this many such jobs would be accepted
+     * @param timeLimitSeconds the job's running time, or 0 for the owner's maximum
      */
     public record Submit(
             String clientKey,
@@ -103,8 +104,39 @@ public final class JobScheduler {
             JobInputs inputs,
             String group,
             int trialJobs,
+            long timeLimitSeconds,
             ActorRef<JobAnswer> replyTo)
             implements Change, JobMessage {
+        /** Creates a submission that asks for no time limit. */
+        public Submit(
+                String clientKey,
+                String recipe,
+                String recipeName,
+                String folder,
+                String dir,
+                String name,
+                int priority,
+                JobOwner owner,
+                JobInputs inputs,
+                String group,
+                int trialJobs,
+                ActorRef<JobAnswer> replyTo) {
+            this(
+                    clientKey,
+                    recipe,
+                    recipeName,
+                    folder,
+                    dir,
+                    name,
+                    priority,
+                    owner,
+                    inputs,
+                    group,
+                    trialJobs,
+                    0,
+                    replyTo);
+        }
+
         /** Creates a submission with no restriction on inputs. */
         public Submit(
                 String clientKey,
@@ -154,9 +186,16 @@ public final class JobScheduler {
      *
      * @param newChapter whether it may continue on workers with a different fingerprint
      * @param limitedBy the token whose limits apply, or null for an operator
+     * @param timeLimitSeconds the job's total running time, or 0 to keep its limit
      */
-    public record Resume(JobId job, boolean newChapter, JobOwner limitedBy, ActorRef<JobAnswer> replyTo)
+    public record Resume(
+            JobId job, boolean newChapter, JobOwner limitedBy, long timeLimitSeconds, ActorRef<JobAnswer> replyTo)
             implements Change, JobMessage {
+        /** Resumes with the job's time limit. */
+        public Resume(JobId job, boolean newChapter, JobOwner limitedBy, ActorRef<JobAnswer> replyTo) {
+            this(job, newChapter, limitedBy, 0, replyTo);
+        }
+
         /** Resumes without requesting a new chapter. */
         public Resume(JobId job, ActorRef<JobAnswer> replyTo) {
             this(job, false, null, replyTo);

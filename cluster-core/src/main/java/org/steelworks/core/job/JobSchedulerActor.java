@@ -361,9 +361,10 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         if (serving && !suspending) {
             places.probe(table, runs, getContext().getSelf());
         }
+        boolean timeDue = records.nextTimeWrite(table, watch::changed) != null;
         boolean devicesDue = devices.onTick();
         boolean journalDue = !journal.ready() || !recovery.isIdle() || journal.isSnapshotDue(table);
-        return reviews.onTick() || devicesDue || journalDue || queueChanged ? reconcile() : this;
+        return reviews.onTick() || devicesDue || timeDue || journalDue || queueChanged ? reconcile() : this;
     }
 
     private void publishNotice() {
@@ -408,6 +409,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 && !recordStarts()
                 && !startWrite(records.nextRegroupWrite(table, watch::changed))
                 && !startWrite(records.nextKindWrite(table, () -> queueChanged = true))
+                && !startWrite(records.nextTimeWrite(table, watch::changed))
                 && !recordEnds()
                 && !recordFirstSteps()
                 && !restart()) {

@@ -25,6 +25,7 @@ import org.steelworks.core.home.FolderCheck;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.schedule.RunningTime;
 import org.steelworks.core.schedule.WorkerHours;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.witness.Fact;
@@ -59,6 +60,7 @@ final class JobTable {
     private final Map<JobId, Trust> trust = new HashMap<>();
     private final Map<JobId, DeviceKind> chosenKinds = new HashMap<>();
     private final Map<JobId, DeviceKind> ownKinds = new HashMap<>();
+    private final Map<JobId, RunningTime> times = new HashMap<>();
     /** The jobs that had succeeded and were resumed, until their first step. */
     private final Set<JobId> repairs = new HashSet<>();
 
@@ -162,6 +164,16 @@ final class JobTable {
         return repairs.contains(id);
     }
 
+    /** Null if the job has no time limit. */
+    RunningTime time(JobId id) {
+        return times.get(id);
+    }
+
+    /** Empty unless the job is a pipeline. */
+    List<Job> activeStages(Job pipeline) {
+        return active().stream().filter(pipeline::hasStage).toList();
+    }
+
     WorkerHours workerHours() {
         return workerHours;
     }
@@ -263,6 +275,7 @@ final class JobTable {
             applyResult(event);
         }
         applyDeviceEvent(event);
+        applyTimeEvent(event);
         if (event instanceof JobEvent.Submitted accepted) {
             mark = mark.withLastOrder(Math.max(mark.lastOrder() + 1, order(new JobId(accepted.job()))));
             add(Job.of(accepted, mark.lastOrder()), accepted.clientKey(), accepted.requestDigest());
@@ -359,7 +372,7 @@ final class JobTable {
     }
 
     private void forgetDetails(JobId id) {
-        Stream.of(trust, chosenKinds, ownKinds, latestGenerations, unfinishedStarts, results)
+        Stream.of(trust, chosenKinds, ownKinds, latestGenerations, unfinishedStarts, results, times)
                 .forEach(details -> details.remove(id));
         overtakers.remove(id);
         repairs.remove(id);
@@ -407,6 +420,7 @@ final class JobTable {
                         chosenKinds.get(id),
                         ownKinds.get(id),
                         repairs.contains(id),
+                        times.get(id),
                         results.get(id));
         return new JobRecord(job, versions.get(job), live, deletions.get(id), workerHours.account(id));
     }
@@ -459,6 +473,7 @@ final class JobTable {
         chosenKinds.compute(id, (key, none) -> live.chosenKind());
         ownKinds.compute(id, (key, none) -> live.ownKind());
         results.compute(id, (key, none) -> live.result());
+        times.compute(id, (key, none) -> live.time());
         if (live.repair()) {
             repairs.add(id);
         }
@@ -523,6 +538,32 @@ final class JobTable {
         }
     }
 
+    private void applyTimeEvent(JobEvent event) {
+        if (event instanceof JobEvent.TimeLimited limited && find(new JobId(event.job())) != null) {
+            JobId id = new JobId(event.job());
+            times.putIfAbsent(id, new RunningTime(limited.seconds(), 0, event.atMs(), false));
+            countTime(find(id));
+            times.put(id, times.get(id).withLimit(limited.seconds()));
+        } else if (event instanceof JobEvent.TimeCounted) {
+            Optional.ofNullable(find(new JobId(event.job()))).ifPresent(this::countTime);
+        } else if (event instanceof JobEvent.TimeRanOut out) {
+            replace(
+                    out.job(),
+                    job -> job.withState(JobState.STOPPING, out.cause().withDetail(stoppingReason(job)), out.atMs()));
+        }
+    }
+
+    /** A pipeline's time runs only while that of a stage would. */
+    private void countTime(Job job) {
+        if (times.containsKey(job.id())) {
+            boolean runs = job.state().active()
+                    && (RunKind.ofJob(job.kind()) != RunKind.PIPELINE
+                            || !activeStages(job).isEmpty());
+            times.put(job.id(), times.get(job.id()).counted(lastEventMs(), runs));
+            touch(job.id().value(), mark.clock());
+        }
+    }
+
     private void applySharingEvent(JobEvent event) {
         if (event instanceof JobEvent.Narrowed narrowed) {
             replace(narrowed.job(), job -> job.withWorkers(narrowed.workers()));
@@ -552,10 +593,14 @@ final class JobTable {
         return job.isTraining() ? ReasonCode.STOP_SAVES.of() : ReasonCode.STOP_DROPS_UNITS.of();
     }
 
+    private static Reason stoppedReason(Job job) {
+        return job.reason().is(ReasonCode.TIME_LIMIT) ? job.reason().summary() : ReasonCode.STOPPED.of();
+    }
+
     private void applyTerminalEvent(JobEvent event) {
         if (event instanceof JobEvent.Stopped stopped) {
             replace(stopped.job(), job -> job.withProgress(stopped.step(), job.generation())
-                    .withState(JobState.STOPPED, ReasonCode.STOPPED.of(), stopped.atMs()));
+                    .withState(JobState.STOPPED, stoppedReason(job), stopped.atMs()));
         } else if (event instanceof JobEvent.Failed failed) {
             replace(failed.job(), job -> job.withProgress(failed.step(), job.generation())
                     .withState(JobState.FAILED, failed.cause(), failed.atMs()));
@@ -576,6 +621,14 @@ final class JobTable {
         boolean followsGrant = !job.isTraining() || job.state() == JobState.STARTING;
         if (job.state().active() != before.state().active() || (followsGrant && job.workers() != before.workers())) {
             countWorkers(job, job.state().active() ? job.workers() : 0);
+        }
+        if (job.state().active() != before.state().active()) {
+            countTime(job);
+            times.keySet().stream()
+                    .map(this::find)
+                    .filter(other -> other.state().active() && other.hasStage(job))
+                    .toList()
+                    .forEach(this::countTime);
         }
         if (before.state() == JobState.QUEUED && job.state() != JobState.QUEUED) {
             forgetOvertaking(job.id());

@@ -5,6 +5,7 @@ import java.util.List;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.schedule.RunningTime;
 import org.steelworks.core.spec.RunKind;
 
 /**
@@ -30,6 +31,7 @@ import org.steelworks.core.spec.RunKind;
  * @param group the name of the sweep or other group that the job belongs to, or null
  * @param exempt whether the scheduler never pauses the job
  * @param trust the state of the newest step, or null if the job does not train
+ * @param time its running time when the view was made, or null if it has no time limit
  */
 public record JobView(
         JobId id,
@@ -54,8 +56,61 @@ public record JobView(
         String group,
         boolean exempt,
         Results results,
-        Trust trust)
+        Trust trust,
+        RunningTime time)
         implements JobMessage {
+
+    /** Creates the view of a job without a time limit. */
+    public JobView(
+            JobId id,
+            String name,
+            String kind,
+            JobState state,
+            Reason cause,
+            int priority,
+            long step,
+            long steps,
+            Double loss,
+            Double tokensPerSecond,
+            long generation,
+            int workers,
+            String dir,
+            long submittedMs,
+            long changedMs,
+            Cleaning cleaning,
+            JobOwner owner,
+            long lostSteps,
+            Training training,
+            String group,
+            boolean exempt,
+            Results results,
+            Trust trust) {
+        this(
+                id,
+                name,
+                kind,
+                state,
+                cause,
+                priority,
+                step,
+                steps,
+                loss,
+                tokensPerSecond,
+                generation,
+                workers,
+                dir,
+                submittedMs,
+                changedMs,
+                cleaning,
+                owner,
+                lostSteps,
+                training,
+                group,
+                exempt,
+                results,
+                trust,
+                null);
+    }
 
     /** The cause in English. */
     public String reason() {

@@ -13,6 +13,7 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.schedule.KindRule;
+import org.steelworks.core.schedule.RunningTime;
 
 /**
  * Builds {@link JobView}s, tracks why queued jobs are waiting, and publishes changed jobs to watchers in periodic
@@ -127,8 +128,10 @@ final class JobWatch {
      * @param journalled its newest generation in the journal, or null
      * @param slot its run, or null
      * @param shortage see {@link KindRule#shortage}
+     * @param time null if the job has no time limit
      */
-    JobView view(Job job, JobEvent.Regrouped journalled, Trust assessed, RunSlot slot, Reason shortage) {
+    JobView view(
+            Job job, JobEvent.Regrouped journalled, Trust assessed, RunSlot slot, Reason shortage, RunningTime time) {
         RunUpdate.Progress progress = slot == null ? null : slot.progress();
         RunUpdate.UnitProgress unitProgress = slot == null ? null : slot.unitProgress();
         Reason waitReason = slot == null ? Reason.NONE : slot.waitReason();
@@ -211,6 +214,7 @@ final class JobWatch {
                 job.group(),
                 job.exempt(),
                 results,
-                job.isTraining() ? trust : null);
+                job.isTraining() ? trust : null,
+                time);
     }
 }

@@ -4,9 +4,12 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.schedule.RunningTime;
+import org.steelworks.core.schedule.TimeLimitRule;
 
 /** Creates the journal events for run progress that has not been recorded yet. */
 record RunJournalEvents(ActiveRuns runs, Clock clock) {
@@ -57,6 +60,37 @@ record RunJournalEvents(ActiveRuns runs, Clock clock) {
             }
         }
         return null;
+    }
+
+    /** Returns a journal write that counts the time of jobs with a limit, and stops those that have none left, or null. */
+    JournalLink.Write nextTimeWrite(JobTable table, Consumer<JobId> onWritten) {
+        List<JobEvent> events = new ArrayList<>();
+        long now = clock.millis();
+        for (JobId id : runs.jobs()) {
+            Job job = table.find(id);
+            RunningTime time = table.time(id);
+            if (time == null || !job.state().active()) {
+                continue;
+            }
+            TimeLimitRule.Action action = TimeLimitRule.act(time, job.state() == JobState.STOPPING, now);
+            if (action != TimeLimitRule.Action.NONE) {
+                events.add(new JobEvent.TimeCounted(table.fence(), now, id.value()));
+            }
+            if (action == TimeLimitRule.Action.STOP) {
+                Reason cause = TimeLimitRule.reason(id, time);
+                Stream.concat(Stream.of(job), table.activeStages(job).stream())
+                        .filter(each -> each.state() != JobState.STOPPING)
+                        .forEach(each -> events.add(new JobEvent.TimeRanOut(
+                                table.fence(), now, each.id().value(), cause)));
+            }
+        }
+        Runnable onCommit = () -> events.forEach(event -> {
+            if (event instanceof JobEvent.TimeRanOut) {
+                runs.tell(new JobId(event.job()), new RunCommand.Stop());
+            }
+            onWritten.accept(new JobId(event.job()));
+        });
+        return events.isEmpty() ? null : new JournalLink.Write(events, onCommit, null);
     }
 
     /** Returns a Running event for each STARTING job whose run has reported progress. */

@@ -241,6 +241,9 @@ final class SubmitRule {
         if (submit.group() != null) {
             sha.update(submit.group().getBytes(StandardCharsets.UTF_8));
         }
+        if (submit.timeLimitSeconds() > 0) {
+            sha.update(("\0" + submit.timeLimitSeconds()).getBytes(StandardCharsets.UTF_8));
+        }
         return Sha256.hex(sha);
     }
 }

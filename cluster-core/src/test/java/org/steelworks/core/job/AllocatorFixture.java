@@ -178,7 +178,7 @@ final class AllocatorFixture {
 
     /** The reason in the job list, without the shortage that {@link JobRequests} adds. */
     Reason reasonOf(JobId job) {
-        return watch.view(table.find(job), null, Trust.UNKNOWN, runs.find(job), Reason.NONE)
+        return watch.view(table.find(job), null, Trust.UNKNOWN, runs.find(job), Reason.NONE, null)
                 .cause();
     }
 

@@ -126,6 +126,36 @@ class SharingActorTest {
     }
 
     @Test
+    void shouldFinishAStopAtTheTimeLimitAfterAFailover() throws IOException {
+        start("share");
+        JobId job = ((JobAnswer.Accepted) ask(replyTo -> new JobScheduler.Submit(
+                        null,
+                        Recipes.TRAINING,
+                        "r.yaml",
+                        folder.toString(),
+                        null,
+                        null,
+                        0,
+                        null,
+                        null,
+                        null,
+                        0,
+                        1,
+                        replyTo)))
+                .job()
+                .id();
+        launched(job).expect(new RunCommand.Stop());
+
+        failOver();
+        Launch run = launched(job);
+        run.expect(new RunCommand.Stop());
+        run.report(new RunUpdate.Stopped(3));
+
+        await(job, JobState.STOPPED, "the time limit of 1s is used up");
+        assertThat(ask(replyTo -> new JobScheduler.Resume(job, replyTo))).isInstanceOf(JobAnswer.Refused.class);
+    }
+
+    @Test
     void shouldGrantAWorkerOnlyOnceItIsReleasedEvenAfterAFailover() throws IOException {
         start("share");
         JobId longJob = submit(1, 4, 0);

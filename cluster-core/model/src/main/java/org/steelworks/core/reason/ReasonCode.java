@@ -55,6 +55,7 @@ public enum ReasonCode {
     PAUSED("the run is paused for another job, and resumes from this step by itself"),
     FILES_DELETED("the job was deleted with its files"),
     STOP_SAVES("the job saves a checkpoint first"),
+    TIME_LIMIT("the time limit of {0} is used up: to continue, resume job {1} with a higher --time-limit"),
     STOP_DROPS_UNITS("the job abandons its unfinished units and keeps the finished ones"),
     STOPPED("stopped on request"),
     INTERRUPTED("its node ended before the job did"),

@@ -75,7 +75,18 @@ public final class ClusterTable {
 
     /** Prints the API's token list. */
     static void tokens(Iterable<JsonNode> tokens, PrintWriter out) {
-        printFields(tokens, out, "ID", "NAME", "ROLE", "CREATED", "EXPIRES", "MADE BY", "JOBS", "WORKERS");
+        printFields(
+                tokens,
+                out,
+                "ID",
+                "NAME",
+                "ROLE",
+                "CREATED",
+                "EXPIRES",
+                "MADE BY",
+                "JOBS",
+                "WORKERS",
+                "TIME LIMIT SECONDS");
     }
 
     /** Prints one field in each column. A field is named like its column, in lower case with underscores. */

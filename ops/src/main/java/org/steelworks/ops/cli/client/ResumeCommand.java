@@ -3,6 +3,7 @@ package org.steelworks.ops.cli.client;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import org.steelworks.ops.cli.recipe.NewChapterOption;
+import org.steelworks.ops.cli.recipe.TimeLimitOption;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -19,9 +20,13 @@ public final class ResumeCommand implements Callable<Integer> {
     @Mixin
     private NewChapterOption chapter;
 
+    @Mixin
+    private TimeLimitOption timeLimit;
+
     @Override
     public Integer call() throws IOException {
         return job.change("resume", body -> {
+            timeLimit.addTo(body);
             if (chapter.requested()) {
                 body.put("new_chapter", true);
             }

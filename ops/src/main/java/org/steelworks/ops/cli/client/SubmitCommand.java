@@ -28,6 +28,7 @@ import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.cli.recipe.RecipeEpochs;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.cli.recipe.RecipeWarnings;
+import org.steelworks.ops.cli.recipe.TimeLimitOption;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -82,6 +83,9 @@ public final class SubmitCommand implements Callable<Integer> {
             description = "Jobs with a higher priority start first (default: ${DEFAULT-VALUE}).")
     private int priority;
 
+    @Mixin
+    private TimeLimitOption timeLimit;
+
     @Option(names = "--follow", description = "Print the job's log to standard error until the job ends.")
     private boolean follow;
 
@@ -108,6 +112,7 @@ public final class SubmitCommand implements Callable<Integer> {
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         body.put("name", name != null ? name : stem(recipe.file()));
         body.put("priority", priority);
+        timeLimit.addTo(body);
         if (dir != null) {
             body.put("dir", dir.toAbsolutePath().normalize().toString());
         }
@@ -135,6 +140,7 @@ public final class SubmitCommand implements Callable<Integer> {
                         spec,
                         name != null ? name : stem(recipe.file()),
                         priority,
+                        timeLimit,
                         key != null ? key : UUID.randomUUID().toString(),
                         dir)
                 .submit(client, uploads, points);
@@ -245,6 +251,11 @@ public final class SubmitCommand implements Callable<Integer> {
                 .getErr()
                 .println("Job " + id + " " + state + " at " + position(finalStatus) + ", files in "
                         + finalStatus.path("dir").asText());
+        if (finalStatus.path("reason_code").asText().equals(ReasonCode.TIME_LIMIT.key())) {
+            spec.commandLine()
+                    .getErr()
+                    .println("warning: " + finalStatus.path("reason").asText());
+        }
         JobWarnings.printEvents(client, finalStatus, spec.commandLine().getErr());
         JobWarnings.print(client, finalStatus, spec.commandLine().getErr());
         return 0;

@@ -20,6 +20,7 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.recipe.RecipeWarnings;
+import org.steelworks.ops.cli.recipe.TimeLimitOption;
 import org.steelworks.ops.run.finetune.Workload;
 import org.steelworks.ops.run.history.RecipeColumns;
 import picocli.CommandLine.Model.CommandSpec;
@@ -30,7 +31,7 @@ import picocli.CommandLine.Model.CommandSpec;
  * @param key makes the submissions idempotent, so that the same command completes an interrupted sweep
  * @param dir the parent of the jobs' folders, or null
  */
-record Sweep(CommandSpec command, String name, int priority, String key, Path dir) {
+record Sweep(CommandSpec command, String name, int priority, TimeLimitOption timeLimit, String key, Path dir) {
     private static final int MAX_NAME_LENGTH = 200;
 
     /** Two runs cannot share these places. */
@@ -141,6 +142,7 @@ record Sweep(CommandSpec command, String name, int priority, String key, Path di
                 .put("name", jobName.length() > MAX_NAME_LENGTH ? name : jobName)
                 .put("group", name)
                 .put("priority", priority);
+        timeLimit.addTo(body);
         return dir == null
                 ? body
                 : body.put(

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import org.steelworks.ops.cli.console.TimeSpan;
+import org.steelworks.ops.cli.recipe.TimeLimitOption;
 import org.steelworks.ops.node.http.Role;
 import org.steelworks.ops.platform.machine.ByteSize;
 import picocli.CommandLine.Command;
@@ -75,6 +76,14 @@ public final class TokenCommand implements Runnable {
                             description = "Maximum number of workers across the token's runs (default: unlimited).")
                     Integer workers,
             @Option(
+                            names = "--time-limit",
+                            paramLabel = "TIME",
+                            converter = TimeLimitOption.Converter.class,
+                            description =
+                                    "Maximum running time of each job, such as 12h. A job without a time limit gets"
+                                            + " this one (default: unlimited).")
+                    TimeSpan timeLimit,
+            @Option(
                             names = "--upload-quota",
                             paramLabel = "SIZE",
                             description =
@@ -92,6 +101,9 @@ public final class TokenCommand implements Runnable {
         }
         if (workers != null) {
             body.put("workers", atLeastOne("--workers", workers));
+        }
+        if (timeLimit != null) {
+            body.put(TimeLimitOption.FIELD, timeLimit.seconds());
         }
         if (uploadQuota != null) {
             body.put(

@@ -18,6 +18,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.Props;
@@ -35,6 +36,8 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.RunCommand;
+import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.admin.join.ClusterWatch;
 import org.steelworks.ops.admin.join.EphemeralMachine;
@@ -76,10 +79,9 @@ class ClusterCommandsTest {
     }
 
     private CliRun steel(Object... arguments) {
-        Object[] all = java.util.stream.Stream.concat(
-                        java.util.stream.Stream.of(arguments),
-                        java.util.stream.Stream.of(
-                                "--cluster", server.url(), "--token-file", server.tokens.tokenFile()))
+        Object[] all = Stream.concat(
+                        Stream.of(arguments),
+                        Stream.of("--cluster", server.url(), "--token-file", server.tokens.tokenFile()))
                 .toArray();
         return CliRun.of(all);
     }
@@ -170,6 +172,65 @@ class ClusterCommandsTest {
         assertThat(steel("token", "revoke", id).exitCode()).isEqualTo(4);
     }
 
+    private CliRun as(Path token, Object... arguments) {
+        return CliRun.of(
+                Stream.concat(Stream.of(arguments), Stream.of("--cluster", server.url(), "--token-file", token))
+                        .toArray());
+    }
+
+    @Test
+    void shouldStopAJobAtItsTimeLimitUntilAResumeExtendsIt() throws Exception {
+        server.scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 1)));
+        CompletableFuture<CliRun> followed = CompletableFuture.supplyAsync(
+                () -> steel("submit", recipe, "--time-limit", "1s", "--key", "k", "--follow"));
+        RunRequest run = server.nextRun();
+        Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> server.commands.contains(new RunCommand.Stop()));
+        run.replyTo().tell(new RunUpdate.Stopped(7));
+        String reason = "the time limit of 1s is used up: to continue, resume job " + run.job();
+
+        assertThat(followed.get().err()).contains("stopped at step 7", reason);
+        CliRun waited = steel("wait", run.job());
+        assertThat(waited.exitCode()).isEqualTo(CommandFailure.FAILED);
+        assertThat(waited.err()).contains(reason);
+        assertThat(steel("job", run.job()).out()).contains(reason, "time_limit_seconds 1\n", "time_used_seconds");
+        assertThat(steel("submit", recipe, "--time-limit", "2s", "--key", "k").err())
+                .contains("was used for another request");
+        assertThat(steel("resume", run.job()).err()).contains("uses up a time limit of 1s", "--time-limit");
+        assertThat(steel("resume", run.job(), "--time-limit", "2h").exitCode()).isZero();
+        assertThat(server.nextRun().job()).isEqualTo(run.job());
+        assertThat(server.job(run.job()).time()).matches(time -> time.limitSeconds() == 7200 && time.usedMs() >= 1000);
+    }
+
+    @Test
+    void shouldApplyATokensMaximumTimeToEveryJob() throws Exception {
+        Path ada = Files.writeString(
+                folder.resolve("ada"),
+                steel("token", "create", "--role", "submitter", "--name", "ada", "--time-limit", "2h")
+                        .out());
+        assertThat(steel("token", "ls").out()).containsPattern("ada .* 7200\\n");
+        assertThat(as(ada, "submit", recipe, "--time-limit", "0s").err()).contains("'0s' leaves no time");
+        assertThat(as(ada, "submit", recipe, "--time-limit", "2").err()).contains("'2' is not a duration");
+        assertThat(steel("submit", recipe, "--time-limit", "999999999d").err()).contains("at most ten years");
+        assertThat(as(ada, "submit", recipe, "--sweep", "train.seed=1,2", "--time-limit", "3h")
+                        .err())
+                .contains("nothing was submitted", "the time limit is 3h, and this token allows at most 2h");
+
+        String ids = as(ada, "submit", recipe).out()
+                + as(ada, "submit", recipe, "--sweep", "train.seed=1,2", "--time-limit", "90m")
+                        .out();
+        List<Long> limits = new ArrayList<>();
+        for (String id : ids.lines().toList()) {
+            limits.add(server.job(new JobId(id)).time().limitSeconds());
+        }
+        assertThat(limits).containsExactly(7200L, 5400L, 5400L);
+
+        String first = ids.lines().findFirst().orElseThrow();
+        as(ada, "stop", first);
+        assertThat(as(ada, "resume", first, "--time-limit", "3h").err()).contains("Ask an operator");
+        assertThat(steel("resume", first, "--time-limit", "3h").exitCode()).isZero();
+        assertThat(server.job(new JobId(first)).time().limitSeconds()).isEqualTo(10_800);
+    }
+
     @Test
     void shouldEnforceATokensJobQuotaAndShowTheOwner() throws Exception {
         CliRun created = steel("token", "create", "--role", "submitter", "--name", "ada", "--jobs", 1, "--workers", 4);
@@ -177,7 +238,7 @@ class ClusterCommandsTest {
         assertThat(steel("token", "create", "--role", "viewer", "--name", "b", "--jobs", 0)
                         .err())
                 .contains("--jobs is 0: give 1 or more");
-        assertThat(steel("token", "ls").out()).containsPattern("ada .* admin +1 +4\\n");
+        assertThat(steel("token", "ls").out()).containsPattern("ada .* admin +1 +4 +-\\n");
 
         CliRun first = CliRun.of("submit", recipe, "--cluster", server.url(), "--token-file", token);
         CliRun second = CliRun.of("submit", recipe, "--cluster", server.url(), "--token-file", token);

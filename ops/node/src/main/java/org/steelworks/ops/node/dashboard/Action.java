@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.schedule.TimeLimitRule;
 import org.steelworks.ops.node.access.Permissions;
 import org.steelworks.ops.node.status.Alert;
 
@@ -80,12 +81,25 @@ record Action(String method, String path, String body, String label, String conf
         return job.state().ended() && job.isDoubtful() && job.trust().isRepairable();
     }
 
+    /** Whether the job can be resumed only with a higher time limit. */
+    static boolean needsTime(JobView job) {
+        return job.time() != null && job.time().hasRunOut();
+    }
+
     static Action resume(JobView job, Words translations) {
         boolean repairs = canRepair(job);
+        String label = translations.translate(repairs ? "action.repair" : "action.resume");
+        String body = null;
+        if (needsTime(job)) {
+            long limit = TimeLimitRule.extension(
+                    job.time(), job.owner() == null ? 0 : job.owner().timeLimitSeconds());
+            label = translations.translate("action.extend", label, TimeLimitRule.text(limit));
+            body = "{\"time_limit_seconds\":" + limit + "}";
+        }
         return post(
                 "/api/v1/jobs/" + job.id() + "/resume",
-                null,
-                translations.translate(repairs ? "action.repair" : "action.resume"),
+                body,
+                label,
                 repairs
                         ? translations.translate(
                                 "action.repair.sure",

@@ -10,6 +10,7 @@ import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.schedule.TimeLimitRule;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.admin.support.Redaction;
 import org.steelworks.ops.node.access.Permissions;
@@ -244,6 +245,13 @@ final class RunPage {
         if (job.group() != null) {
             html.text(" · ").element("a", words.translate("group.heading", job.group()), "href", GroupPage.path(job));
         }
+        if (job.time() != null) {
+            html.text(" · "
+                    + words.translate(
+                            "run.time",
+                            TimeLimitRule.usedText(job.time()),
+                            TimeLimitRule.text(job.time().limitSeconds())));
+        }
         if (job.exempt()) {
             html.text(" · " + words.translate("run.exempt"));
         }
@@ -330,7 +338,7 @@ final class RunPage {
         if (resumable) {
             Action.resume(job, words).render(html, permissions.toControl(job));
         }
-        if ((job.trains() && resumable)
+        if ((job.trains() && resumable && !Action.needsTime(job))
                 || job.cause().arguments().stream().anyMatch(part -> part.is(ReasonCode.CHAPTER_MOVES))) {
             Action.post(
                             path() + "/resume",

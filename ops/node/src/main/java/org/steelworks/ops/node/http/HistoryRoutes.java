@@ -95,6 +95,7 @@ public final class HistoryRoutes {
                                 body.integer("priority", 0),
                                 call.principal().owner(),
                                 null,
+                                0,
                                 0)))
                 .thenComposeAsync(submission -> submit.submit(call, submission), blocking);
     }

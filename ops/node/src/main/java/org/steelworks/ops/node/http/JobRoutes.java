@@ -128,8 +128,11 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, AccessGuard accessGuard, Ex
     }
 
     private CompletionStage<HttpResponse> resume(Call call) {
-        boolean newChapter = JsonBody.orEmpty(call).flag("new_chapter", false);
-        return changeOwn(call, replyTo -> new JobScheduler.Resume(call.job(), newChapter, limits(call), replyTo));
+        JsonBody body = JsonBody.orEmpty(call);
+        boolean newChapter = body.flag("new_chapter", false);
+        long timeLimit = body.seconds(JsonBody.TIME_LIMIT);
+        return changeOwn(
+                call, replyTo -> new JobScheduler.Resume(call.job(), newChapter, limits(call), timeLimit, replyTo));
     }
 
     private CompletionStage<HttpResponse> priority(Call call) {

@@ -6,10 +6,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Set;
 
 /** A request body that is a JSON object. Validation errors name the offending field. */
 record JsonBody(JsonNode object) {
+    static final String TIME_LIMIT = "time_limit_seconds";
+    static final int MAX_SECONDS = (int) Duration.ofDays(3650).toSeconds();
 
     static JsonBody of(Call call) {
         try {
@@ -62,6 +65,20 @@ record JsonBody(JsonNode object) {
         }
         if (!value.isInt()) {
             throw malformed("the field " + field + " is not a whole number", "Give a whole number");
+        }
+        return value.intValue();
+    }
+
+    /** Returns a duration of 1 s to ten years, or 0 if the field is absent. */
+    long seconds(String field) {
+        JsonNode value = object.path(field);
+        if (value.isMissingNode() || value.isNull()) {
+            return 0;
+        }
+        if (!value.isInt() || value.intValue() < 1 || value.intValue() > MAX_SECONDS) {
+            throw malformed(
+                    "the field " + field + " is not a whole number from 1 to " + MAX_SECONDS,
+                    "Give a time of at most ten years, or leave it out");
         }
         return value.intValue();
     }

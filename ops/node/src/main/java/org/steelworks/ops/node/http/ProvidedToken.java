@@ -82,7 +82,7 @@ public final class ProvidedToken {
     }
 
     TokenEntry entry(long nowMs) {
-        return new TokenEntry(role.key(), role, Sha256.of(token), Long.MAX_VALUE, nowMs, option(role), 0, 0, 0);
+        return new TokenEntry(role.key(), role, Sha256.of(token), Long.MAX_VALUE, nowMs, option(role), 0, 0, 0, 0);
     }
 
     /**

@@ -327,6 +327,10 @@ public final class StatusJson {
                 .put("changed", time(job.changedMs()))
                 .put("owner", job.owner() == null ? null : job.owner().name());
         node.put("group", job.group()).put("exempt", job.exempt());
+        if (job.time() != null) {
+            node.put(JsonBody.TIME_LIMIT, job.time().limitSeconds())
+                    .put("time_used_seconds", job.time().usedSeconds());
+        }
         LeadingMetric validation = job.results().validation();
         if (validation != null) {
             node.put(validation.name(), validation.value());

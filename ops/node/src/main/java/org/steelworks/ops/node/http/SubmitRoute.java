@@ -29,7 +29,8 @@ import org.steelworks.ops.node.access.AllowedRecipe;
  */
 record SubmitRoute(
         JobClient jobs, Path nodeDir, RecipeCheck check, AccessGuard confinement, Executor blockingExecutor) {
-    private static final Set<String> FIELDS = Set.of("recipe", "folder", "dir", "name", "priority", "group", "trial");
+    private static final Set<String> FIELDS =
+            Set.of("recipe", "folder", "dir", "name", "priority", "group", "trial", JsonBody.TIME_LIMIT);
     private static final int MAX_TRIAL_JOBS = 10_000;
 
     /** A submit may wait for several child processes. Clients wait for 60 s. */
@@ -46,7 +47,8 @@ record SubmitRoute(
             int priority,
             JobOwner owner,
             String group,
-            int trialJobs) {
+            int trialJobs,
+            long timeLimitSeconds) {
         AllowedRecipe unrestricted() {
             return new AllowedRecipe(folder, null);
         }
@@ -64,6 +66,7 @@ record SubmitRoute(
                     allowed.inputs(),
                     group,
                     trialJobs,
+                    timeLimitSeconds,
                     replyTo);
         }
     }
@@ -87,6 +90,7 @@ record SubmitRoute(
         JobOwner owner = call.principal().owner();
         String group = body.text("group");
         int trialJobs = body.integer("trial", 0);
+        long timeLimit = body.seconds(JsonBody.TIME_LIMIT);
         if (trialJobs < 0 || trialJobs > MAX_TRIAL_JOBS) {
             throw JsonBody.malformed(
                     "the field trial is " + trialJobs, "Give a number of jobs from 0 to " + MAX_TRIAL_JOBS);
@@ -95,7 +99,9 @@ record SubmitRoute(
                 ? CompletableFuture.completedFuture(recipe)
                 : confinement.check(call, () -> recipeText(file), access -> access.recipeText(file));
         return text.thenCompose(recipeText -> submit(
-                call, new Request(key, recipeText, recipeName, base, dir, name, priority, owner, group, trialJobs)));
+                call,
+                new Request(
+                        key, recipeText, recipeName, base, dir, name, priority, owner, group, trialJobs, timeLimit)));
     }
 
     /**

@@ -21,14 +21,15 @@ final class TokenDatabase {
     private static final String PAGE_KEY = "page-key";
     private static final String LAST_TABLE = "steel_secrets";
     /** The columns that tables from earlier releases lack, with their types. */
-    private static final Map<String, String> ADDED_COLUMNS =
-            Map.of("most_jobs", "INTEGER", "most_workers", "INTEGER", "upload_bytes", "BIGINT");
+    private static final Map<String, String> ADDED_COLUMNS = Map.of(
+            "most_jobs", "INTEGER", "most_workers", "INTEGER", "upload_bytes", "BIGINT", "most_seconds", "BIGINT");
 
     private static final String[] TABLES = {
         "CREATE TABLE IF NOT EXISTS steel_tokens (token_sha256 VARCHAR(64) PRIMARY KEY, token_name VARCHAR(200) NOT NULL,"
                 + " token_role VARCHAR(20) NOT NULL, expires_ms BIGINT NOT NULL, created_ms BIGINT NOT NULL,"
                 + " made_by VARCHAR(200), revoked_ms BIGINT, most_jobs INTEGER DEFAULT 0 NOT NULL,"
-                + " most_workers INTEGER DEFAULT 0 NOT NULL, upload_bytes BIGINT DEFAULT 0 NOT NULL)",
+                + " most_workers INTEGER DEFAULT 0 NOT NULL, upload_bytes BIGINT DEFAULT 0 NOT NULL,"
+                + " most_seconds BIGINT DEFAULT 0 NOT NULL)",
         "CREATE TABLE IF NOT EXISTS steel_secrets (secret_name VARCHAR(40) PRIMARY KEY, secret VARCHAR(200) NOT NULL)"
     };
 
@@ -63,7 +64,7 @@ final class TokenDatabase {
             Set<String> revoked = new HashSet<>();
             try (Statement statement = connection.createStatement();
                     ResultSet rows = statement.executeQuery("SELECT token_sha256, token_name, token_role, expires_ms,"
-                            + " created_ms, made_by, revoked_ms, most_jobs, most_workers, upload_bytes"
+                            + " created_ms, made_by, revoked_ms, most_jobs, most_workers, upload_bytes, most_seconds"
                             + " FROM steel_tokens ORDER BY created_ms, token_sha256")) {
                 while (rows.next()) {
                     String sha256 = rows.getString(1);
@@ -83,7 +84,8 @@ final class TokenDatabase {
                                     rows.getString(6),
                                     rows.getInt(8),
                                     rows.getInt(9),
-                                    rows.getLong(10)));
+                                    rows.getLong(10),
+                                    rows.getLong(11)));
                 }
             }
             return new Contents(valid, revoked);
@@ -94,8 +96,8 @@ final class TokenDatabase {
         withConnection(connection -> {
             try (PreparedStatement insert =
                     connection.prepareStatement("INSERT INTO steel_tokens (token_sha256, token_name, token_role,"
-                            + " expires_ms, created_ms, made_by, most_jobs, most_workers, upload_bytes)"
-                            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)")) {
+                            + " expires_ms, created_ms, made_by, most_jobs, most_workers, upload_bytes, most_seconds)"
+                            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)")) {
                 insert.setString(1, entry.sha256());
                 insert.setString(2, entry.name());
                 insert.setString(3, entry.role().name());
@@ -105,6 +107,7 @@ final class TokenDatabase {
                 insert.setInt(7, entry.jobs());
                 insert.setInt(8, entry.workers());
                 insert.setLong(9, entry.uploadBytes());
+                insert.setLong(10, entry.timeLimitSeconds());
                 return insert.executeUpdate();
             }
         });

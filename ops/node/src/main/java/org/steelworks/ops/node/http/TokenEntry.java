@@ -12,6 +12,7 @@ import org.steelworks.core.job.JobOwner;
  * @param jobs the job limit (see {@link JobOwner}), or 0 for no limit
  * @param workers the worker limit, or 0 for no limit
  * @param uploadBytes the upload quota, or 0 for {@code steel.uploads.quota}
+ * @param timeLimitSeconds the highest time limit of a job, or 0 for none
  */
 record TokenEntry(
         String name,
@@ -22,7 +23,8 @@ record TokenEntry(
         String madeBy,
         int jobs,
         int workers,
-        long uploadBytes) {
+        long uploadBytes,
+        long timeLimitSeconds) {
     private static final int ID_DIGITS = 12;
     private static final long LEEWAY_MS = 60_000;
     private static final long RETENTION_MS = 7 * 86_400_000L;
@@ -37,7 +39,8 @@ record TokenEntry(
     }
 
     TokenEntry madeBy(String creator) {
-        return new TokenEntry(name, role, sha256, expiresMs, createdMs, creator, jobs, workers, uploadBytes);
+        return new TokenEntry(
+                name, role, sha256, expiresMs, createdMs, creator, jobs, workers, uploadBytes, timeLimitSeconds);
     }
 
     /** Whether the token has expired, with a leeway for clock skew between control nodes. */

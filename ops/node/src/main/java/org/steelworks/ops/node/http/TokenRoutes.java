@@ -21,9 +21,8 @@ import org.steelworks.core.job.JobOwner;
 record TokenRoutes(Tokens tokens, Executor blockingExecutor) {
     private static final String TOKENS = "/api/v1/tokens";
     private static final Set<String> FIELDS =
-            Set.of("name", "role", "expires_seconds", "jobs", "workers", "upload_bytes");
+            Set.of("name", "role", "expires_seconds", "jobs", "workers", "upload_bytes", JsonBody.TIME_LIMIT);
     private static final int NEVER = Integer.MAX_VALUE;
-    private static final int MAX_SECONDS = (int) Duration.ofDays(3650).toSeconds();
 
     /** An operation that blocks on the disk and the database. */
     @FunctionalInterface
@@ -56,13 +55,14 @@ record TokenRoutes(Tokens tokens, Executor blockingExecutor) {
         }
         Role role = role(body.text("role"));
         int seconds = body.integer("expires_seconds", NEVER);
-        if (seconds != NEVER && (seconds < 1 || seconds > MAX_SECONDS)) {
+        if (seconds != NEVER && (seconds < 1 || seconds > JsonBody.MAX_SECONDS)) {
             throw JsonBody.malformed(
                     "expires_seconds is " + seconds,
-                    "Give 1 to " + MAX_SECONDS + ", or leave it out for a token that never expires");
+                    "Give 1 to " + JsonBody.MAX_SECONDS + ", or leave it out for a token that never expires");
         }
         Duration validFor = seconds == NEVER ? null : Duration.ofSeconds(seconds);
-        JobOwner owner = new JobOwner(name, limit(body, "jobs"), limit(body, "workers"));
+        JobOwner owner = new JobOwner(
+                name, limit(body, "jobs"), limit(body, "workers"), null, false, body.seconds(JsonBody.TIME_LIMIT));
         long uploadBytes = uploadBytes(body.path("upload_bytes"));
         String createdBy = call.principal().name();
         return runBlocking(() -> {
@@ -130,6 +130,7 @@ record TokenRoutes(Tokens tokens, Executor blockingExecutor) {
                 .put("made_by", entry.madeBy())
                 .put("jobs", entry.jobs() == 0 ? null : entry.jobs())
                 .put("workers", entry.workers() == 0 ? null : entry.workers())
+                .put(JsonBody.TIME_LIMIT, entry.timeLimitSeconds() == 0 ? null : entry.timeLimitSeconds())
                 .put("upload_bytes", entry.uploadBytes() == 0 ? null : entry.uploadBytes());
     }
 

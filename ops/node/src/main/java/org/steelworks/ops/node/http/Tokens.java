@@ -184,7 +184,7 @@ public final class Tokens {
     /**
      * Creates a token. Blocks on the database.
      *
-     * @param owner the token's name and concurrency limits
+     * @param owner the token's name and the limits of its jobs
      * @param validFor the lifetime, or null for no expiry
      * @param madeBy the name of the creator
      * @param uploadBytes the upload quota, or 0 for the default
@@ -207,7 +207,16 @@ public final class Tokens {
         long now = clock.millis();
         long expires = validFor == null ? Long.MAX_VALUE : now + validFor.toMillis();
         TokenEntry entry = new TokenEntry(
-                name, role, Sha256.of(token), expires, now, madeBy, owner.jobs(), owner.workers(), uploadBytes);
+                name,
+                role,
+                Sha256.of(token),
+                expires,
+                now,
+                madeBy,
+                owner.jobs(),
+                owner.workers(),
+                uploadBytes,
+                owner.timeLimitSeconds());
         inDatabase(db -> db.add(entry));
         entries.add(entry);
         persist(stored.withTokens(entries));
@@ -390,7 +399,12 @@ public final class Tokens {
                         found.name(),
                         found.role(),
                         new JobOwner(
-                                found.name(), found.jobs(), found.workers(), found.id(), found.role() != Role.ADMIN)));
+                                found.name(),
+                                found.jobs(),
+                                found.workers(),
+                                found.id(),
+                                found.role() != Role.ADMIN,
+                                found.timeLimitSeconds())));
     }
 
     private static String cookieOf(String pageKey, String hash) {

@@ -130,9 +130,12 @@ class TokensTest {
             assertThat(secondNode.byToken("steel_one")).isPresent();
             assertThat(secondNode.byCookie(firstNode.cookieFor("steel_one"))).isPresent();
 
-            Tokens.Issued issued = firstNode.create(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin");
+            Tokens.Issued issued =
+                    firstNode.create(new JobOwner("eve", 0, 0, null, false, 90), Role.VIEWER, null, "admin");
             eve = issued.token();
             secondNode.sync("node");
+            assertThat(secondNode.byToken(eve).orElseThrow().owner().timeLimitSeconds())
+                    .isEqualTo(90);
             assertThat(secondNode.byToken(eve)).get().extracting("name", "role").containsExactly("eve", Role.VIEWER);
             secondNode.revoke(issued.entry().id());
             assertThat(firstNode.byToken(eve))
