@@ -19,6 +19,7 @@ import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ForkSpec;
 import org.steelworks.ops.cli.client.ApiClient;
 import org.steelworks.ops.cli.client.ClusterOptions;
+import org.steelworks.ops.cli.client.UploadOptions;
 import org.steelworks.ops.cli.client.VerifyFollower;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.ReplayProgress;
@@ -101,13 +102,15 @@ public final class ForkCommand implements Callable<Integer> {
     @Mixin
     private ClusterOptions cluster;
 
+    @Mixin
+    private UploadOptions uploads;
+
     @Override
     public Integer call() throws Exception {
         if (cooldown != null && cooldown < 1) {
             throw new CommandFailure(CommandFailure.USAGE, "--cooldown " + cooldown + ": give 1 or more steps");
         }
-        ForkRequest request = new ForkRequest(step, overrides, skip, cooldown == null ? 0 : cooldown)
-                .resolvedIn(Path.of("").toAbsolutePath());
+        ForkRequest request = new ForkRequest(step, overrides, skip, cooldown == null ? 0 : cooldown);
         // Resuming a fork does not require its parent.
         if (!resume && VerifyFollower.isJob(parent.toString()) && !Files.exists(parent)) {
             return submit(request);
@@ -123,7 +126,7 @@ public final class ForkCommand implements Callable<Integer> {
             if (resume) {
                 LocalTraining.sayNothingToResume(spec, dir);
             }
-            createFork(request, folder);
+            createFork(request.resolvedIn(Path.of("").toAbsolutePath(), Map.of()), folder);
         }
         Recipe recipe = HubRecipes.read(spec, recipeFile, new Overrides(training.overrides(), Map.of()), null);
         return training.run(spec, recipe, recipeFile.toString(), folder);
@@ -174,7 +177,11 @@ public final class ForkCommand implements Callable<Integer> {
         spec.commandLine().getErr().println("Resuming with the settings in " + recipeFile);
     }
 
-    private int submit(ForkRequest request) throws IOException {
+    private int submit(ForkRequest typed) throws IOException, InterruptedException {
+        ApiClient client = cluster.client();
+        Trust trust = TrustJson.read(client.job(parent.toString()));
+        Path here = Path.of("").toAbsolutePath();
+        ForkRequest request = typed.resolvedIn(here, uploads.upload(client, typed.localInputs(here)));
         ObjectNode body = JsonNodeFactory.instance.objectNode().put("at", step);
         ArrayNode keys = body.putArray("set");
         request.sets().forEach(keys::add);
@@ -184,8 +191,6 @@ public final class ForkCommand implements Callable<Integer> {
         if (dir != null) {
             body.put("dir", dir.toAbsolutePath().normalize().toString());
         }
-        ApiClient client = cluster.client();
-        Trust trust = TrustJson.read(client.job(parent.toString()));
         String id = client.change(parent.toString(), "fork", body).path("id").asText();
         spec.commandLine().getErr().println("Job " + id + " continues " + parent + " after step " + step);
         TrustText.forkWarning(parent.toString(), step, trust)

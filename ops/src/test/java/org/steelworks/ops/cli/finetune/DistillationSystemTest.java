@@ -253,7 +253,20 @@ class DistillationSystemTest {
                             "--token-file",
                             token))
                     .contains("distill.teacher", "may not read");
-            String fork = cluster.ok("fork", job, "--at", 2, "--set", "distill.teacher=" + folder.resolve("other"));
+            CliRun forked = CliRun.of(
+                    "fork",
+                    job,
+                    "--at",
+                    2,
+                    "--set",
+                    "distill.teacher=" + folder.resolve("other"),
+                    "--cluster",
+                    cluster.url(),
+                    "--token-file",
+                    token);
+            assertThat(forked.exitCode()).as(forked.err()).isZero();
+            assertThat(forked.err()).contains("Uploading " + folder.resolve("other"));
+            String fork = forked.out().strip();
             cluster.awaitJob(fork, "succeeded", ".*");
 
             Path parentDir =

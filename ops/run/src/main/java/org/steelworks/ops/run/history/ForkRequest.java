@@ -7,11 +7,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.ForkKeyRule;
@@ -80,22 +83,40 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
                 .toList();
     }
 
-    /** Returns a copy in which a teacher that exists relative to {@code folder} has an absolute path. */
-    public ForkRequest resolvedIn(Path folder) {
+    /**
+     * Returns a copy in which a teacher that exists relative to {@code folder} has an absolute path.
+     *
+     * @param uploads the paths on a cluster that replace some of the {@link #localInputs}
+     */
+    public ForkRequest resolvedIn(Path folder, Map<String, String> uploads) {
         List<String> resolved = new ArrayList<>();
         for (String override : sets) {
-            String value = override.substring(override.indexOf('=') + 1).strip();
-            boolean isLocal = modelOverrides().contains(override)
-                    && !value.isEmpty()
-                    && Files.exists(StepName.folderOf(folder.resolve(value)));
-            resolved.add(
-                    isLocal
-                            ? key(override) + "="
-                                    + TextNode.valueOf(
-                                            folder.resolve(value).normalize().toString())
-                            : override);
+            resolved.add(localModel(override, folder)
+                    .map(path -> key(override) + "="
+                            + TextNode.valueOf(uploads.getOrDefault(path.toString(), path.toString())))
+                    .orElse(override));
         }
         return new ForkRequest(step, resolved, skip, cooldown);
+    }
+
+    /** The absolute paths of the new inputs that exist relative to {@code folder}. */
+    public List<Path> localInputs(Path folder) {
+        return sets.stream()
+                .flatMap(override -> localModel(override, folder).stream())
+                .toList();
+    }
+
+    private Optional<Path> localModel(String override, Path folder) {
+        String value = override.substring(override.indexOf('=') + 1).strip();
+        if (!modelOverrides().contains(override) || value.isEmpty()) {
+            return Optional.empty();
+        }
+        // A value is YAML, so its path may be in quotes.
+        return Stream.of(value, value.replaceFirst("^([\"'])(.+)\\1$", "$2"))
+                .map(folder::resolve)
+                .filter(path -> Files.exists(StepName.folderOf(path)))
+                .map(Path::normalize)
+                .findFirst();
     }
 
     private boolean overrides(String key) {
