@@ -3,7 +3,11 @@ package org.steelworks.ops.cli.recipe;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.util.HashSet;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -36,10 +40,9 @@ public final class RecipeWarnings {
 
     /** Returns the CPU usage of a recipe's workers on machines like this one. */
     public static Cpus localCpus(Recipe recipe, int workers, int machines) {
-        return new Cpus(
-                workers,
-                recipe.spec().cluster().threadsPerWorker(),
-                machines * Runtime.getRuntime().availableProcessors());
+        Cpus.Machine machine =
+                new Cpus.Machine(Runtime.getRuntime().availableProcessors(), (workers + machines - 1) / machines);
+        return new Cpus(workers, recipe.spec().cluster().threadsPerWorker(), Collections.nCopies(machines, machine));
     }
 
     /** Prints the warnings of a recipe that trains. */
@@ -82,17 +85,19 @@ public final class RecipeWarnings {
                 return UNKNOWN;
             }
         }
-        Set<String> nodes = new HashSet<>();
-        status.path("workers").forEach(worker -> nodes.add(worker.path("node").asText()));
-        int cores = 0;
+        Map<String, Integer> workersByNode = new HashMap<>();
+        status.path("workers")
+                .forEach(worker -> workersByNode.merge(worker.path("node").asText(), 1, Integer::sum));
+        List<Cpus.Machine> machines = new ArrayList<>();
         for (JsonNode node : status.path("nodes")) {
-            cores += nodes.contains(node.path("name").asText())
-                    ? node.path("cores").asInt()
-                    : 0;
+            int slots = workersByNode.getOrDefault(node.path("name").asText(), 0);
+            if (slots > 0) {
+                machines.add(new Cpus.Machine(node.path("cores").asInt(), slots));
+            }
         }
         int workers =
                 Math.min(run.cluster().maxWorkers(), status.path("workers").size());
-        return new Cpus(workers, run.cluster().threadsPerWorker(), cores);
+        return new Cpus(workers, run.cluster().threadsPerWorker(), machines);
     }
 
     private static void print(Recipe recipe, String prefix, Cpus cpus, PrintWriter err) {

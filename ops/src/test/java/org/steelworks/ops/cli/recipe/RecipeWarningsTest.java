@@ -167,6 +167,23 @@ class RecipeWarningsTest {
         assertThat(secondJobWarnings.toString()).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"2, 2, Set it to 2 ", "16, 3, Set it to 3 ", "8, 1, More threads may not fit"})
+    void shouldAdviseOnlyThreadsThatFitOnEveryNode(int first, int second, String hint) throws IOException {
+        String status =
+                """
+                {"workers": [{"node": "a"}, {"node": "b"}],
+                 "nodes": [{"name": "a", "cores": %d}, {"name": "b", "cores": %d}]}
+                """
+                        .formatted(first, second);
+        StringWriter err = new StringWriter();
+
+        RecipeWarnings.print(
+                read(NO_WARMUP, "cluster.workers.max=1"), "own", JSON.readTree(status), new PrintWriter(err));
+
+        assertThat(err.toString()).contains(hint);
+    }
+
     @Test
     void shouldKeepTheJsonOfAPlanParseable() throws IOException {
         CliRun plan = CliRun.of(

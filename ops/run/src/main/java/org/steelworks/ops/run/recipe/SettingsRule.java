@@ -112,9 +112,29 @@ public final class SettingsRule {
      *
      * @param workers the maximum number of workers
      * @param threads the threads per worker
-     * @param cores the total cores of the workers' machines
+     * @param machines the machines that have workers
      */
-    public record Cpus(int workers, int threads, int cores) {}
+    public record Cpus(int workers, int threads, List<Machine> machines) {
+        /** @param workers how many of the run's workers the machine can have */
+        public record Machine(int cores, int workers) {}
+
+        /** Describes workers on one machine. */
+        public Cpus(int workers, int threads, int cores) {
+            this(workers, threads, List.of(new Machine(cores, workers)));
+        }
+
+        int cores() {
+            return machines.stream().mapToInt(Machine::cores).sum();
+        }
+
+        /** The most threads that fit on every machine, wherever the busy workers are placed. */
+        long fittingThreads(long busyWorkers) {
+            return machines.stream()
+                    .mapToLong(machine -> machine.cores() / Math.max(1, Math.min(machine.workers(), busyWorkers)))
+                    .min()
+                    .orElse(0);
+        }
+    }
 
     private SettingsRule() {}
 
@@ -340,6 +360,7 @@ public final class SettingsRule {
         if (train.device() != TrainSpec.Device.CPU || workers == 0 || 2 * busyCores >= cpus.cores()) {
             return Optional.empty();
         }
+        long threads = cpus.fittingThreads(workers);
         String alternative = workers < train.leaves()
                 ? "add workers (cluster.workers.max, --workers)"
                 : "give more workers a share of each step (a smaller train.micro_batch or train.accumulate)";
@@ -348,9 +369,9 @@ public final class SettingsRule {
                 format(
                         "the run uses %d of %d cores (workers: %d, threads of each: %d), so most cores stay idle",
                         busyCores, cpus.cores(), workers, cpus.threads()),
-                format(
-                        "Set it to %d (--threads of steel train, up or node), or %s",
-                        cpus.cores() / workers, alternative));
+                threads > cpus.threads()
+                        ? format("Set it to %d (--threads of steel train, up or node), or %s", threads, alternative)
+                        : "More threads may not fit on a worker's machine, so " + alternative);
     }
 
     private static Optional<Warning> warning(String key, String problem, String hint) {
