@@ -1,13 +1,17 @@
 package org.steelworks.ops.node.dashboard;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
+import org.steelworks.ops.admin.support.Redaction;
 import org.steelworks.ops.node.access.Permissions;
 import org.steelworks.ops.node.http.CurvesRoute;
 import org.steelworks.ops.node.http.RunCurves;
@@ -15,6 +19,7 @@ import org.steelworks.ops.run.curves.CurveAxis;
 import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.curves.MetricsIndex;
 import org.steelworks.ops.run.curves.StepMetrics;
+import org.steelworks.ops.run.history.RecipeLabels;
 import org.steelworks.ops.run.scores.ScoreCurve;
 
 /** Lays out the charts of one or several runs, and the controls of their view. {@code charts.js} fills them. */
@@ -23,26 +28,44 @@ record ChartPanels(Html html, Words words, Permissions permissions) {
      * A run in the charts.
      *
      * @param latest the last value of each of its metrics
-     * @param omitted some of the metrics that have no chart because it has too many
+     * @param setting the recipe values that set it apart from the other runs
      * @param note what its entry in the legend adds
      * @param marks the steps at which it recovered from a failure
      */
     record Run(
             JobView job,
+            MetricsIndex index,
             StepMetrics latest,
-            List<String> omitted,
             List<ScoreCurve> scores,
+            String setting,
             String note,
             List<Long> marks) {
         /** Blocks on disk I/O. */
         static Run of(JobView job, RunCurves curves) {
             List<ScoreCurve> scores = Dashboard.read(job, List.of(), dir -> CurvesRoute.scores(job));
             MetricsIndex index = curves.index(job);
-            return new Run(job, index.latest(), index.omitted(), scores, "", List.of());
+            return new Run(job, index, index.latest(), scores, "", "", List.of());
         }
 
         Run with(String newNote, List<Long> newMarks) {
-            return new Run(job, latest, omitted, scores, newNote, newMarks);
+            return new Run(job, index, latest, scores, setting, newNote, newMarks);
+        }
+
+        /** @param keys the recipe keys that differ, with each run's value */
+        Run withSetting(Map<String, List<String>> keys, int run) {
+            // Redact first, because a shortened secret is no longer recognized.
+            Map<String, List<String>> shown = new LinkedHashMap<>();
+            keys.forEach((key, values) -> shown.put(
+                    key,
+                    Collections.singletonList(values.get(run) == null ? null : Redaction.redact(values.get(run)))));
+            return new Run(job, index, latest, scores, RecipeLabels.setting(shown, 0), note, marks);
+        }
+
+        /** Returns the name of the run's validation metric, or empty if it has none. */
+        Optional<String> validation() {
+            return latest.values().keySet().stream()
+                    .filter(name -> MetricNames.isValidation(name) && MetricNames.isMain(name))
+                    .findFirst();
         }
     }
 
@@ -50,7 +73,7 @@ record ChartPanels(Html html, Words words, Permissions permissions) {
     void render(List<Run> runs) {
         legend(runs);
         controls();
-        runs.stream().filter(run -> !run.omitted().isEmpty()).forEach(this::omittedMetrics);
+        runs.stream().filter(run -> !run.index().omitted().isEmpty()).forEach(this::omittedMetrics);
         List<String> names = MetricNames.ofAll(runs.stream()
                 .map(run -> run.latest().values().isEmpty() ? List.<StepMetrics>of() : List.of(run.latest()))
                 .toList());
@@ -59,12 +82,14 @@ record ChartPanels(Html html, Words words, Permissions permissions) {
                 .forEach(score -> scores.put(
                         CurvesRoute.SCORE_PREFIX + score.task(),
                         words.translate("chart.score", score.task(), score.metric()))));
+        // One run's validation is easy to read in the chart of its training. Those of several runs are not.
+        Predicate<String> isMain =
+                name -> MetricNames.isMain(name) && (runs.size() > 1 || !MetricNames.isValidation(name));
         html.open("div", "id", "charts", "class", "charts");
-        names.stream().filter(MetricNames::isMain).forEach(name -> panel(name, words.metric(name), runs));
+        names.stream().filter(isMain).forEach(name -> panel(name, words.metric(name), runs));
         scores.forEach((name, title) -> panel(name, title, runs));
         html.close("div");
-        List<String> others =
-                names.stream().filter(name -> !MetricNames.isMain(name)).toList();
+        List<String> others = names.stream().filter(isMain.negate()).toList();
         if (!others.isEmpty()) {
             html.open("details", "id", "more-metrics").element("summary", words.translate("chart.more", others.size()));
             html.open("div", "class", "charts");
@@ -74,7 +99,8 @@ record ChartPanels(Html html, Words words, Permissions permissions) {
     }
 
     private void omittedMetrics(Run run) {
-        String text = words.translate("chart.omitted", run.job().id(), String.join(", ", run.omitted()));
+        String text = words.translate(
+                "chart.omitted", run.job().id(), String.join(", ", run.index().omitted()));
         html.element("p", text, "id", "omitted-" + run.job().id(), "class", "reason");
     }
 
@@ -91,19 +117,50 @@ record ChartPanels(Html html, Words words, Permissions permissions) {
                     "data-row",
                     job.id().value(),
                     "data-label",
-                    job.id() + (job.isDoubtful() ? " (" + words.translate("trust.doubtful") + ")" : ""),
+                    (job.id() + " " + run.setting()).strip()
+                            + (job.isDoubtful() ? " (" + words.translate("trust.doubtful") + ")" : ""),
                     "data-version",
-                    Integer.toString(Objects.hash(run.latest(), run.scores(), job.isDoubtful(), marks, i)),
+                    Integer.toString(
+                            Objects.hash(run.latest(), run.scores(), job.isDoubtful(), run.setting(), marks, i)),
                     "data-doubtful",
                     job.isDoubtful() ? "" : null,
                     "data-marks",
                     marks.isEmpty() ? null : marks);
             html.raw(swatch(job, i)).element("a", RunComparisonPage.label(job), "href", "/ui/runs/" + job.id());
-            html.raw(words.doubtBadge(job))
-                    .element("span", run.note(), "class", "note")
-                    .close("li");
+            html.element("code", run.setting(), "class", "setting").raw(words.doubtBadge(job));
+            html.element("span", run.note(), "class", "note");
+            if (runs.size() > 1) {
+                legendButtons(job);
+            }
+            html.close("li");
         }
         html.close("ul").close("section");
+    }
+
+    /** The script owns the state of these buttons. Each is named like its parameter in the address. */
+    private void legendButtons(JobView job) {
+        html.open(
+                "span",
+                "class",
+                "toggles",
+                "data-own",
+                "",
+                "role",
+                "group",
+                "aria-label",
+                job.id().value());
+        for (String name : List.of("highlight", "hide")) {
+            html.element(
+                    "button",
+                    words.translate("chart." + name),
+                    "type",
+                    "button",
+                    "name",
+                    name,
+                    "aria-pressed",
+                    "false");
+        }
+        html.close("span");
     }
 
     /** A doubtful run's curve is dashed. */
@@ -116,8 +173,18 @@ record ChartPanels(Html html, Words words, Permissions permissions) {
 
     private void controls() {
         List<String> attributes = new ArrayList<>(List.of("id", "chart-view", "class", "filter"));
-        for (String key :
-                List.of("none", "step", "smoothed", "coarse", "exact", "failed", "not_finite", "not_positive")) {
+        for (String key : List.of(
+                "none",
+                "step",
+                "smoothed",
+                "coarse",
+                "exact",
+                "failed",
+                "not_finite",
+                "not_positive",
+                "sparse",
+                "all_hidden",
+                "validation")) {
             attributes.addAll(List.of("data-" + key.replace('_', '-'), words.translate("chart." + key)));
         }
         html.open("form", attributes.toArray(String[]::new));
@@ -145,10 +212,22 @@ record ChartPanels(Html html, Words words, Permissions permissions) {
                 && permissions.allows("GET", "/ui/runs/" + first.id() + "/samples");
         html.open("section", "id", "chart-" + name, "data-section", "", "class", "panel")
                 .element("h2", title);
+        String validation = MetricNames.validationOf(name);
+        boolean shared = runs.stream().anyMatch(run -> run.latest().has(validation));
+        if (shared) {
+            html.open("p", "class", "lines note" + (runs.size() == 1 ? " single" : ""));
+            html.element("span", words.translate("chart.training"), "class", "training");
+            html.element("span", words.translate("chart.validation"), "class", "validation")
+                    .close("p");
+        }
         html.open(
                 "figure",
                 "data-chart",
                 name,
+                "data-validation",
+                shared ? validation : null,
+                "data-sparse",
+                MetricNames.isValidation(name) || name.startsWith(CurvesRoute.SCORE_PREFIX) ? "" : null,
                 "data-own",
                 "",
                 "data-samples",

@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.store.DirectoryStore;
@@ -15,17 +17,19 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.ops.run.files.AuditFile;
 
-/** A run's checkpoints, newest first, each with its trust, its download and the command that forks it. */
+/** A run's checkpoints, newest first, each with its validation, its trust, its download and the command that forks it. */
 record CheckpointsSection(Html html, Words words) {
     private static final String ID = "checkpoints";
     private static final int ROWS = 10;
+    private static final int VALIDATION_COLUMN = 3;
 
     /**
      * Blocks on disk I/O.
      *
      * @param recipe the values of the job's recipe
      */
-    void render(JobView job, Map<String, String> recipe, PageRequest request) {
+    void render(ChartPanels.Run curves, Map<String, String> recipe, PageRequest request) {
+        JobView job = curves.job();
         Sections sections = new Sections(html, words);
         sections.open(ID, words.translate("checkpoints.title"));
         Path run = Path.of(job.dir());
@@ -40,7 +44,7 @@ record CheckpointsSection(Html html, Words words) {
                     : List.of();
             Page<Long> page = Page.of(steps, request.page(ID), ROWS);
             table(
-                    job,
+                    curves,
                     page.rows(),
                     AuditFile.read(run),
                     folder.startsWith(run) && DownloadButton.isAllowed(job, request.permissions()));
@@ -66,22 +70,23 @@ record CheckpointsSection(Html html, Words words) {
     }
 
     /** @param downloadable a download reads only the job's folder, and needs a permission */
-    private void table(JobView job, List<Long> steps, AuditRecord audits, boolean downloadable) {
-        Table table = new Table(
-                html,
-                words.translate("checkpoints.title"),
-                List.of(
-                        "#" + words.translate("col.step"),
-                        words.translate("checkpoints.trust"),
-                        "!" + words.translate("col.reason"),
-                        words.translate("checkpoints.model"),
-                        words.translate("checkpoints.fork")),
-                words.translate("checkpoints.none"));
+    private void table(ChartPanels.Run curves, List<Long> steps, AuditRecord audits, boolean downloadable)
+            throws IOException {
+        JobView job = curves.job();
+        Optional<String> validation = curves.validation();
+        List<String> headings = new ArrayList<>(List.of(
+                "#" + words.translate("col.step"),
+                words.translate("checkpoints.trust"),
+                "!" + words.translate("col.reason"),
+                words.translate("checkpoints.model"),
+                words.translate("checkpoints.fork")));
+        validation.ifPresent(name -> headings.add(VALIDATION_COLUMN, "#" + words.metric(name)));
+        Table table =
+                new Table(html, words.translate("checkpoints.title"), headings, words.translate("checkpoints.none"));
         for (long step : steps) {
             Trust trust = trustAt(step, job, audits);
             String url = DownloadButton.path(job) + "?step=" + step;
-            table.row(
-                    Long.toString(step),
+            List<String> cells = new ArrayList<>(List.of(
                     "#" + Words.count(step),
                     words.badge(trust.state()),
                     words.reason(trust.reason()),
@@ -92,7 +97,11 @@ record CheckpointsSection(Html html, Words words) {
                             : "–",
                     new Html()
                             .element("code", "steel fork " + job.id() + " --at " + step, "class", "command")
-                            .toString());
+                            .toString()));
+            if (validation.isPresent()) {
+                cells.add(VALIDATION_COLUMN, "#" + Words.number(curves.index().valueAt(validation.get(), step), 4));
+            }
+            table.row(Long.toString(step), cells.toArray(String[]::new));
         }
         table.end();
     }

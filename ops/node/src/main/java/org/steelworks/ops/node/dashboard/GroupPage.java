@@ -89,7 +89,7 @@ record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest r
         }
         new ChartPanels(html, words, request.permissions())
                 .render(charted.stream()
-                        .map(job -> ChartPanels.Run.of(job, curves))
+                        .map(job -> ChartPanels.Run.of(job, curves).withSetting(ranking.keys(), jobs.indexOf(job)))
                         .toList());
     }
 

@@ -53,6 +53,7 @@ record RunComparisonPage(Html html, Words words, List<JobView> jobs) {
         new ChartPanels(html, words, Permissions.NONE)
                 .render(IntStream.range(0, jobs.size())
                         .mapToObj(i -> ChartPanels.Run.of(jobs.get(i), curves)
+                                .withSetting(comparison.keys(), i)
                                 .with(i == 0 ? "" : note(comparison.ledgers().get(i - 1)), List.of()))
                         .toList());
     }

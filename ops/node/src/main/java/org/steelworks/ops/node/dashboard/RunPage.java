@@ -1,6 +1,7 @@
 package org.steelworks.ops.node.dashboard;
 
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -10,6 +11,7 @@ import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.schedule.TimeLimitRule;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.admin.support.Redaction;
@@ -21,9 +23,11 @@ import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.RunFacts;
 import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.run.curves.CurveAxis;
 import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.files.Completions;
+import org.steelworks.ops.run.history.RecipeLabels;
 import org.steelworks.ops.run.plan.Eta;
 import org.steelworks.ops.run.replay.VerifiedPart;
 import org.steelworks.ops.run.trust.RevocationAdvice;
@@ -32,6 +36,7 @@ import org.steelworks.ops.run.trust.RevocationAdvice;
 final class RunPage {
     private static final int MAX_TIMELINE_EVENTS = 14;
     private static final int EVENT_ROWS = 12;
+    private static final int MAX_SOURCES = 3;
 
     /** The event types that cause or mark a new generation. */
     private static final Set<String> TIMELINE_TYPES = Set.of(
@@ -101,7 +106,7 @@ final class RunPage {
         return new PageLayout(language, path).withCharts(job.name(), html -> {
             RunPage page = new RunPage(words, job, snapshot, events, html, request.permissions());
             new AlertSection(html, words, snapshot, request).renderForJob(job);
-            page.renderHeader();
+            page.renderHeader(job.trains() ? page.facts(curves, recipe.values()) : "");
             if (RunKind.ofJob(job.kind()) == RunKind.PIPELINE) {
                 new JobRows(html, words, snapshot).stages(job, request);
                 page.renderRecipe(recipe);
@@ -119,7 +124,7 @@ final class RunPage {
             page.renderCharts(curves);
             new CompletionsSection(html, words)
                     .of(job.id(), CompletionsSection.Options.of(request.query()), completions);
-            new CheckpointsSection(html, words).render(job, recipe.values(), request);
+            new CheckpointsSection(html, words).render(curves, recipe.values(), request);
             page.renderRecipe(recipe);
             new ForksSection(html, words).render(job, forkTree, snapshot, request.permissions());
             new AuditSection(html, words).render(Path.of(job.dir()));
@@ -150,7 +155,7 @@ final class RunPage {
         return new PageLayout(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
             RunPage page = new RunPage(words, job, snapshot, events, html, request.permissions());
             new AlertSection(html, words, snapshot, request).renderForJob(job);
-            page.renderHeader();
+            page.renderHeader("");
             page.progressTiles("tile.questions", "tile.units.under");
             page.scores(scores);
             ComparisonPage.renderJobPicker(html, words, job, snapshot, "");
@@ -174,7 +179,7 @@ final class RunPage {
         return new PageLayout(language, "/ui/runs/" + job.id()).live(job.name(), html -> {
             RunPage page = new RunPage(words, job, snapshot, events, html, request.permissions());
             new AlertSection(html, words, snapshot, request).renderForJob(job);
-            page.renderHeader();
+            page.renderHeader("");
             page.progressTiles("tile.step", "tile.step.under");
             page.verdicts(verdicts);
             new EventsSection(html, words, request).render(events, EVENT_ROWS, false);
@@ -229,7 +234,52 @@ final class RunPage {
         html.close("section");
     }
 
-    private void renderHeader() {
+    /** Returns the HTML that says what a run trains, for how long, and with which result. */
+    private String facts(ChartPanels.Run curves, Map<String, String> recipe) {
+        Map<String, String> facts = new LinkedHashMap<>();
+        RecipeLabels.initialWeights(recipe)
+                .map(RunPage::location)
+                .or(() -> RecipeLabels.location(recipe, "model.config")
+                        .map(config -> location(config) + " " + Sections.text(words.translate("facts.random"))))
+                .ifPresent(model -> facts.put(words.translate("facts.model"), model));
+        RecipeLabels.location(recipe, FixedRecipeKeys.TEACHER)
+                .ifPresent(teacher -> facts.put(words.translate("facts.teacher"), location(teacher)));
+        List<String> data = RecipeLabels.sources(recipe.getOrDefault(FixedRecipeKeys.TRAIN_DATA, ""));
+        if (!data.isEmpty()) {
+            String shown =
+                    data.stream().limit(MAX_SOURCES).map(RunPage::location).collect(Collectors.joining(", "));
+            String more = Sections.text(words.translate("facts.more", data.size() - MAX_SOURCES));
+            facts.put(words.translate("facts.data"), data.size() > MAX_SOURCES ? shown + " " + more : shown);
+        }
+        if (curves.latest().step() > 0) {
+            double seconds =
+                    curves.index().position(CurveAxis.SECONDS, curves.latest().step());
+            facts.put(words.translate("chart.x.seconds"), Eta.format(seconds));
+        }
+        curves.validation().ifPresent(name -> curves.index()
+                .best(name)
+                .ifPresent(best -> facts.put(
+                        words.translate("facts.best." + name),
+                        Sections.text(words.translate(
+                                "facts.at", Words.number(best.value(), 4), Words.count(best.step()))))));
+        Html list = new Html().open("dl", "id", "facts");
+        facts.forEach((name, value) -> list.open("div")
+                .element("dt", name)
+                .open("dd")
+                .raw(value)
+                .close("dd")
+                .close("div"));
+        return list.close("dl").toString();
+    }
+
+    private static String location(String location) {
+        String shown = Redaction.redact(location);
+        return new Html()
+                .element("span", RecipeLabels.shortName(shown), "title", shown)
+                .toString();
+    }
+
+    private void renderHeader(String factsHtml) {
         html.open("section", "id", "head", "data-section", "", "class", "head");
         html.open("h1")
                 .text(job.name())
@@ -263,7 +313,7 @@ final class RunPage {
                             "title",
                             words.language().translate(job.trust().reason()));
         }
-        html.close("p");
+        html.close("p").raw(factsHtml);
         renderCause();
         renderRevocation();
         new LearningWarnings(html, words).render(job);

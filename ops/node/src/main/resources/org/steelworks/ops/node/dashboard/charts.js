@@ -8,7 +8,7 @@
   const TABLE_ROWS = 40;
   const MAX_DOTTED_POINTS = 40;
   const LIVE_INTERVAL_MS = 1000;
-  const DEFAULTS = { x: 'step', smooth: '0', log: '', from: '', to: '' };
+  const DEFAULTS = { x: 'step', smooth: '0', log: '', from: '', to: '', hide: '', highlight: '' };
   const words = form.dataset;
   const status = document.getElementById('chart-status');
   const colour = (name, element = form) => getComputedStyle(element).getPropertyValue(name).trim();
@@ -17,6 +17,7 @@
   /* ---- the view */
 
   const number = (text) => (text && text.trim() && Number.isFinite(Number(text)) ? Number(text) : null);
+  const ids = (text) => (text ?? '').split(',').filter(Boolean);
   const readView = () => {
     const query = new URLSearchParams(location.search);
     const [from, to] = [number(query.get('from')), number(query.get('to'))];
@@ -27,11 +28,19 @@
       log: query.get('log') === '1',
       from: ordered ? from : null,
       to: ordered ? to : null,
+      hide: ids(query.get('hide')),
+      highlight: ids(query.get('highlight')),
     };
   };
   let view = readView();
+  const showToggles = () => {
+    for (const button of document.querySelectorAll('#legend .toggles button')) {
+      button.setAttribute('aria-pressed', view[button.name].includes(button.closest('li').dataset.row));
+    }
+  };
   const showView = () => {
     view = readView();
+    showToggles();
     for (const name of ['x', 'smooth', 'from', 'to']) form.elements[name].value = view[name] ?? '';
     form.elements.log.checked = view.log;
     form.elements.whole.disabled = view.from === null && view.to === null;
@@ -117,7 +126,17 @@
   let runs = [];
   let extent = [0, 1];
   const charts = new Map();
-  const curvesOf = (name) => runs.map((run) => ({ run, ...run.curves[name] })).filter((curve) => curve.x?.length);
+  const shownRuns = () => runs.filter((run) => runs.length === 1 || !view.hide.includes(run.id));
+  const isHighlighted = (run) => runs.length > 1 && view.highlight.includes(run.id);
+  /* A chart's metric, and then its counterpart on the validation data if there is one. */
+  const metricsOf = (figure) => [figure.dataset.chart, figure.dataset.validation].filter(Boolean);
+  /* Highlighted runs come last, so that they are drawn on top. */
+  const curvesOf = (figure) => shownRuns()
+    .sort((a, b) => isHighlighted(a) - isHighlighted(b))
+    .flatMap((run) => metricsOf(figure).map((name, i) => ({ run, validation: i > 0, ...run.curves[name] })))
+    .filter((curve) => curve.x?.length);
+  /* An average over few points, or over points that are many steps apart, would lag far behind them. */
+  const isSparse = (figure, curve) => curve.validation || 'sparse' in figure.dataset || curve.x.length <= MAX_DOTTED_POINTS;
 
   const showReadout = (figure, plot) => {
     const readout = figure.querySelector('.readout');
@@ -125,12 +144,19 @@
     if (!(plot.cursor.left >= 0)) return;
     const x = plot.posToVal(plot.cursor.left, 'x');
     readout.classList.toggle('left', plot.cursor.left > plot.over.clientWidth / 2);
+    const lines = new Map();
     for (const curve of charts.get(figure).curves) {
       const i = nearest(curve.x, x);
-      const line = readout.appendChild(document.createElement('div'));
-      if (runs.length > 1) line.append(curve.run.entry.querySelector('.swatch').cloneNode(), curve.run.label + ' · ');
+      if (!lines.has(curve.run)) {
+        lines.set(curve.run, readout.appendChild(document.createElement('div')));
+        readout.lastChild.classList.toggle('highlighted', isHighlighted(curve.run));
+        if (runs.length > 1) readout.lastChild.append(curve.run.entry.querySelector('.swatch').cloneNode(), curve.run.label);
+      }
+      const line = lines.get(curve.run);
+      if (line.hasChildNodes()) line.append(' · ');
       const smooth = curve.smooth ? ` (${fill(words.smoothed, short(curve.smooth[i], 6))})` : '';
-      line.append(`${fill(words.step, counted(curve.step[i]))}: ${short(curve.value[i], 6)}${smooth}`);
+      const [step, value] = [fill(words.step, counted(curve.step[i])), short(curve.value[i], 6)];
+      line.append(curve.validation ? `${words.validation}: ${value} (${step})` : `${step}: ${value}${smooth}`);
     }
   };
 
@@ -179,12 +205,18 @@
     });
   };
 
-  const seriesOf = (curve) => {
-    const stroke = colour('--curve', curve.run.entry.querySelector('.swatch'));
+  /* Beside its validation, one run's curve differs in colour. The curves of several runs are fainter instead. */
+  const seriesOf = (figure, curve) => {
+    const stroke = curve.validation && runs.length === 1 ? colour('--good') : colour('--curve', curve.run.entry.querySelector('.swatch'));
     const dash = 'doubtful' in curve.run.entry.dataset ? [6 * uPlot.pxRatio, 4 * uPlot.pxRatio] : undefined;
-    const points = { show: curve.x.length <= MAX_DOTTED_POINTS, size: 5, fill: stroke };
-    const line = { stroke, width: 1.6, dash, points };
-    return curve.smooth ? [{ ...line, width: 1, alpha: 0.3 }, { ...line, points: { show: false } }] : [line];
+    const dot = curve.validation ? { size: 7, width: 1.6, fill: colour('--panel') } : { size: 5, fill: stroke };
+    const points = { show: curve.x.length <= MAX_DOTTED_POINTS, ...dot };
+    const faint = runs.length > 1 && figure.dataset.validation && !curve.validation;
+    const dimmed = !isHighlighted(curve.run) && shownRuns().some(isHighlighted);
+    const alpha = (faint ? 0.45 : 1) * (dimmed ? 0.25 : 1);
+    const width = (curve.validation ? 2.2 : 1.6) + (isHighlighted(curve.run) ? 0.8 : 0);
+    const line = { stroke, width, alpha, dash, points };
+    return curve.smooth ? [{ ...line, width: 1, alpha: 0.3 * alpha }, line] : [line];
   };
 
   const createPlot = (figure, series, data) => {
@@ -233,7 +265,7 @@
     const body = details.querySelector('tbody');
     const headings = [...details.querySelectorAll('thead th')].map((heading) => heading.textContent);
     body.replaceChildren();
-    for (const curve of charts.get(figure)?.curves ?? []) {
+    for (const curve of charts.get(figure)?.curves.filter(({ validation }) => !validation) ?? []) {
       const stride = Math.ceil(curve.x.length / TABLE_ROWS);
       const finite = curve.value.filter((value) => value !== null);
       const extremes = [Math.min(...finite), Math.max(...finite), null].map((value) => curve.value.indexOf(value));
@@ -250,17 +282,19 @@
 
   const draw = (figure) => {
     const chart = charts.get(figure) ?? charts.set(figure, {}).get(figure);
-    chart.curves = curvesOf(figure.dataset.chart);
-    for (const curve of chart.curves) curve.smooth = view.smooth ? smoothed(curve.mean) : null;
-    const series = chart.curves.flatMap(seriesOf);
+    chart.curves = curvesOf(figure);
+    for (const curve of chart.curves) curve.smooth = view.smooth && !isSparse(figure, curve) ? smoothed(curve.mean) : null;
+    const series = chart.curves.flatMap((curve) => seriesOf(figure, curve));
     const shape = JSON.stringify(series);
     if (shape !== chart.shape) {
       chart.plot?.destroy();
       Object.assign(chart, { plot: null, shape });
     }
     const undrawn = chart.curves.some((curve) => curve.value.some((value) => height(value) === null));
-    const remark = undrawn ? words[view.log ? 'notPositive' : 'notFinite'] : '';
-    figure.querySelector('.remark').textContent = series.length ? remark : words.none;
+    const unsmoothed = view.smooth && chart.curves.some((curve) => !curve.smooth);
+    const remark = [undrawn && words[view.log ? 'notPositive' : 'notFinite'], unsmoothed && words.sparse].filter(Boolean).join(' ');
+    const empty = runs.length && !shownRuns().length ? words.allHidden : words.none;
+    figure.querySelector('.remark').textContent = series.length ? remark : empty;
     showTable(figure);
     if (!series.length) return;
     const lines = chart.curves.map((curve) => [curve.x, ...[curve.value, curve.smooth].filter(Boolean).map((values) => values.map(height))]);
@@ -278,7 +312,7 @@
       chart.plot?.destroy();
       charts.delete(figure);
     }
-    const curves = runs.flatMap((run) => Object.values(run.curves)).filter((curve) => curve.x.length);
+    const curves = shownRuns().flatMap((run) => Object.values(run.curves)).filter((curve) => curve.x.length);
     const from = view.from ?? Math.min(...curves.map((curve) => curve.x[0]));
     const to = view.to ?? Math.max(...curves.map((curve) => curve.x.at(-1)));
     extent = [from, Math.max(to, from + (to > from ? 0 : 1))];
@@ -291,7 +325,7 @@
   let loading = null;
   let loadedAt = 0;
   const load = async () => {
-    const names = shownFigures().map((figure) => figure.dataset.chart);
+    const names = [...new Set(shownFigures().flatMap(metricsOf))];
     const query = new URLSearchParams({ x: view.x, names: names.join(','), intervals: 400 });
     for (const bound of ['from', 'to']) if (view[bound] !== null) query.set(bound, view[bound]);
     const entries = names.length ? [...document.querySelectorAll('#legend li')] : [];
@@ -309,7 +343,7 @@
       }));
       if (own.signal.aborted) return;
       responses = new Map(urls.map((url, i) => [url, bodies[i]]));
-      runs = entries.map((entry, i) => ({ entry, label: entry.dataset.label, curves: bodies[i].curves }));
+      runs = entries.map((entry, i) => ({ entry, id: entry.dataset.row, label: entry.dataset.label, curves: bodies[i].curves }));
       drawAll();
       const steps = Math.max(1, ...bodies.map((body) => body.steps_per_interval));
       status.textContent = steps > 1 ? fill(words.coarse, counted(steps)) : words.exact;
@@ -338,7 +372,15 @@
     if (['x', 'from', 'to'].every((name) => before[name] === view[name])) drawAll();
     load();
   });
+  addEventListener('steel:patched', showToggles);
   addEventListener('steel:patched', loadSoon);
+  document.getElementById('legend').addEventListener('click', ({ target }) => {
+    if (!target.matches('.toggles button')) return;
+    const chosen = new Set(view[target.name]);
+    const id = target.closest('li').dataset.row;
+    if (!chosen.delete(id)) chosen.add(id);
+    changeView({ [target.name]: [...chosen].join(',') });
+  });
   form.addEventListener('submit', (event) => event.preventDefault());
   form.elements.x.addEventListener('change', ({ target }) => changeView({ x: target.value, from: '', to: '' }));
   form.elements.log.addEventListener('change', ({ target }) => changeView({ log: target.checked ? '1' : '' }));

@@ -58,6 +58,8 @@ class ChartsBrowserTest {
     private static final List<Integer> FIRST_COLOUR = List.of(0x1b, 0x5f, 0xae);
     private static final List<Integer> SECOND_COLOUR = List.of(0xc2, 0x41, 0x0c);
 
+    private static final List<Integer> VALIDATION_COLOUR = List.of(0x0d, 0x70, 0x45);
+
     private TestBrowser browser;
     private RunningServer server;
     private RunRequest run;
@@ -72,8 +74,8 @@ class ChartsBrowserTest {
         browser = new TestBrowser();
         server = new RunningServer(folder);
         server.scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 2)));
-        run = server.start(GROUP + " first", GROUP);
-        doubtful = server.start(GROUP + " second", GROUP);
+        run = server.start(GROUP + " first", GROUP, recipe(1));
+        doubtful = server.start(GROUP + " second", GROUP, recipe(2));
         SampleSteps.write(
                 run.dir(),
                 STEPS,
@@ -84,12 +86,25 @@ class ChartsBrowserTest {
                                         ? Double.POSITIVE_INFINITY
                                         : step < 10 ? -1 : step < 20 ? 0 : Math.pow(10, step % 7 - 3),
                         "lr", 1.0));
-        SampleSteps.write(doubtful.dir(), STEPS, step -> Map.of("lr", 2.0));
+        SampleSteps.write(doubtful.dir(), STEPS, ChartsBrowserTest::validatedStep);
         TinyModel.writeRun(doubtful.dir(), 10, 30);
         for (RunRequest each : List.of(run, doubtful)) {
             each.replyTo().tell(new RunUpdate.Progress(STEPS, 2 * STEPS, 2.0, 8192, 1, 1, null));
         }
         doubtful.replyTo().tell(new RunUpdate.Assessed(SampleCluster.spoiledBy("gpu")));
+    }
+
+    private static String recipe(int seed) {
+        return RunningServer.RECIPE
+                .replace("{path: shards}", "{path: '/data/web/<img src=x>'}, {path: /data/books/train}")
+                .replace("steps: 200", "steps: 200, seed: " + seed);
+    }
+
+    /** The validation loss has 101 points. It is lowest at step 12 000, and ends at 2.64. */
+    private static Map<String, Double> validatedStep(int step) {
+        return step == 10 || step % 200 == 0
+                ? Map.of("lr", 2.0, "validation_loss", 2 + Math.pow((step - 12_000) / 10_000.0, 2))
+                : Map.of("lr", 2.0);
     }
 
     @AfterAll
@@ -222,7 +237,7 @@ class ChartsBrowserTest {
         page.setViewportSize(1440, 900);
         open("/ui/runs/" + run.job() + "/group");
         assertThat(page.locator("#legend")).containsText(GROUP);
-        assertThat(readoutAt("lr", 0.5)).containsText(doubtful.job() + " (Doubtful)");
+        assertThat(readoutAt("lr", 0.5)).containsText(doubtful.job() + " seed=2 (Doubtful)");
         Assertions.assertThat(ink("lr", SECOND_COLOUR).pixels())
                 .isBetween(100, ink("lr", FIRST_COLOUR).pixels() * 4 / 5);
         page.click("#more-metrics > summary");
@@ -249,6 +264,65 @@ class ChartsBrowserTest {
                 .until(() -> page.request().get(url + "0"), response -> response.status() != 202);
         Assertions.assertThat(missing.text()).contains("has no checkpoint of step 100");
         checkBothWidths("checkpoints");
+    }
+
+    @Test
+    void shouldSayWhatARunTrainedAndHowEachCheckpointValidated() {
+        open("/ui/runs/" + doubtful.job());
+
+        assertThat(page.locator("#facts dd")).containsText(new String[] {
+            "tiny.json (random initial weights)",
+            "web/<img src=x>, books/train",
+            "2:46:40",
+            "2.0000 at step 12\u202f000"
+        });
+        assertThat(page.locator("#checkpoints td.n")).hasText(new String[] {"–", "3.4376"});
+        page.click("a.tongue");
+        assertThat(page.locator("#facts")).containsText("最佳验证损失");
+        checkBothWidths("facts-zh");
+    }
+
+    @Test
+    void shouldDrawTheValidationBesideTheLossAndNeverSmoothIt() {
+        open("/ui/runs/" + doubtful.job());
+        Ink raw = ink("loss", VALIDATION_COLOUR);
+        Assertions.assertThat(raw.bottom() - raw.top()).isGreaterThan(150);
+
+        page.fill("[name=smooth]", "0.9");
+        assertThat(readoutAt("loss", 0.998)).containsText("2.5 (smoothed 2.5) · Validation: 2.64 (Step 20\u202f000)");
+        Assertions.assertThat(ink("loss", VALIDATION_COLOUR).pixels()).isGreaterThan(raw.pixels() * 9 / 10);
+        page.click("#more-metrics > summary");
+        assertThat(readoutAt("validation_loss", 0.998)).hasText("Step 20\u202f000: 2.64");
+
+        open("/ui/runs/" + run.job() + "?smooth=0.9&from=9991&to=10011");
+        assertThat(readoutAt("loss", 0.5)).hasText("Step 10\u202f001: 50");
+        assertThat(page.locator("#chart-loss .remark")).hasText("Sparse curves are not smoothed.");
+    }
+
+    @Test
+    void shouldHideAndHighlightARunAndKeepThatInTheAddress() {
+        open("/ui/runs/" + run.job() + "/group");
+        assertThat(page.locator("#legend .setting")).hasText(new String[] {"seed=1", "seed=2"});
+        Locator first = page.locator("#legend li:first-child");
+        int plain = ink("lr", FIRST_COLOUR).pixels();
+
+        first.locator("[name=highlight]").click();
+        Assertions.assertThat(ink("lr", FIRST_COLOUR).pixels()).isGreaterThanOrEqualTo(plain);
+        Assertions.assertThat(ink("lr", SECOND_COLOUR).pixels()).isZero();
+        assertThat(readoutAt("lr", 0.5).locator("div")).hasCount(2);
+
+        first.locator("[name=hide]").click();
+        page.click("a.tongue");
+        assertThat(first.locator("[aria-pressed=true]")).hasText(new String[] {"突出显示", "隐藏"});
+        assertThat(readoutAt("lr", 0.5).locator("div")).hasCount(1);
+        Assertions.assertThat(ink("lr", FIRST_COLOUR).pixels()).isZero();
+        Assertions.assertThat(ink("lr", SECOND_COLOUR).pixels()).isPositive();
+        checkBothWidths("hidden-zh");
+
+        page.click("#legend li:last-child [name=hide]");
+        assertThat(page.locator("#chart-lr .remark")).hasText("所有运行均已隐藏。");
+        first.locator("[name=hide]").click();
+        Assertions.assertThat(ink("lr", FIRST_COLOUR).pixels()).isPositive();
     }
 
     @Test

@@ -14,10 +14,10 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.testkit.TestModels;
+import org.steelworks.ops.node.http.RunCurves;
 import org.steelworks.ops.node.http.ShownRecipe;
 import org.steelworks.ops.node.status.SampleCluster;
 import org.steelworks.ops.run.curves.SampleSteps;
-import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.files.Completions;
 import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.start.InitialModelCopy;
@@ -56,7 +56,7 @@ class LearningWarningsTest {
                 Language.EN,
                 job,
                 cluster.snapshot(),
-                new ChartPanels.Run(job, new StepMetrics(0, Map.of()), List.of(), List.of(), "", List.of()),
+                ChartPanels.Run.of(job, new RunCurves()),
                 List.of(),
                 List.of(),
                 ShownRecipe.of(Map.of()),

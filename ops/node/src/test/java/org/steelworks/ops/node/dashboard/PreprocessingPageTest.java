@@ -11,11 +11,11 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.ops.node.http.RunCurves;
 import org.steelworks.ops.node.http.ShownRecipe;
 import org.steelworks.ops.node.metrics.OperatorCounts;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.RunEvent;
-import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.files.Completions;
 
 class PreprocessingPageTest {
@@ -58,7 +58,7 @@ class PreprocessingPageTest {
                 Language.EN,
                 job(JobState.RUNNING, new JobView.Cleaning(1_250_000, 10_000_000, 4321, 4000, 3, 61.0)),
                 EMPTY_CLUSTER,
-                new ChartPanels.Run(null, new StepMetrics(0, Map.of()), List.of(), List.of(), "", List.of()),
+                ChartPanels.Run.of(job(JobState.SUCCEEDED, null), new RunCurves()),
                 List.of(lost),
                 List.of(new OperatorCounts.Count("text_length_filter", 4321, 4000, 0, 2.0)),
                 ShownRecipe.of(Map.of("prepare.in", "[\"s3://ann:canary@store/<texts>\"]")),
@@ -84,7 +84,7 @@ class PreprocessingPageTest {
                 language,
                 job(JobState.SUCCEEDED, null),
                 EMPTY_CLUSTER,
-                new ChartPanels.Run(null, new StepMetrics(0, Map.of()), List.of(), List.of(), "", List.of()),
+                ChartPanels.Run.of(job(JobState.SUCCEEDED, null), new RunCurves()),
                 List.of(),
                 List.of(),
                 ShownRecipe.of(Map.of()),

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
@@ -15,9 +14,9 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeProblem;
 import org.steelworks.ops.node.http.ErrorCode;
+import org.steelworks.ops.node.http.RunCurves;
 import org.steelworks.ops.node.http.ShownRecipe;
 import org.steelworks.ops.node.status.SampleCluster;
-import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.files.Completions;
 
 class ShownRecipeTest {
@@ -28,7 +27,7 @@ class ShownRecipeTest {
                 Language.EN,
                 job,
                 cluster.snapshot(),
-                new ChartPanels.Run(job, new StepMetrics(0, Map.of()), List.of(), List.of(), "", List.of()),
+                ChartPanels.Run.of(job, new RunCurves()),
                 List.of(),
                 List.of(),
                 ShownRecipe.await(CompletableFuture.failedFuture(failure), job.id(), "request-7")

@@ -20,7 +20,6 @@ import org.steelworks.ops.node.http.RunCurves;
 import org.steelworks.ops.node.http.ShownRecipe;
 import org.steelworks.ops.node.status.SampleCluster;
 import org.steelworks.ops.node.status.WorkerView;
-import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.files.Completions;
 
 class TrustPagesTest {
@@ -54,7 +53,7 @@ class TrustPagesTest {
                 language,
                 job,
                 cluster.snapshot(),
-                new ChartPanels.Run(job, new StepMetrics(0, Map.of()), List.of(), List.of(), "", List.of()),
+                ChartPanels.Run.of(job, new RunCurves()),
                 List.of(),
                 List.of(),
                 ShownRecipe.of(Map.of()),

@@ -208,11 +208,15 @@ public final class RunningServer implements AutoCloseable {
 
     /** Submits {@link #RECIPE} for one worker, and returns its simulated run, whose folder exists. */
     public RunRequest start(String name, String group) throws Exception {
+        return start(name, group, RECIPE);
+    }
+
+    public RunRequest start(String name, String group, String recipe) throws Exception {
         AskPattern.<JobScheduler.Command, JobAnswer>ask(
                         scheduler,
                         replyTo -> new JobScheduler.Submit(
                                 null,
-                                RECIPE + "cluster: {workers: {max: 1}}\n",
+                                recipe + "cluster: {workers: {max: 1}}\n",
                                 "recipe",
                                 folder.toString(),
                                 null,

@@ -132,6 +132,11 @@ public final class MetricNames {
         return name.startsWith(VALIDATION_PREFIX);
     }
 
+    /** Returns the name of the metric that measures the same on the validation data. A run need not have it. */
+    public static String validationOf(String name) {
+        return VALIDATION_PREFIX + name;
+    }
+
     /** Returns the metrics of these steps, main ones first. Other metrics are omitted if they are always null. */
     public static List<String> of(List<StepMetrics> steps) {
         Set<String> names = new LinkedHashSet<>();

@@ -5,9 +5,11 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.steelworks.checkpoint.ledger.Bookmark;
 import org.steelworks.checkpoint.store.DirectoryStore;
@@ -215,6 +217,26 @@ public final class MetricsIndex {
             points.put(name, curve);
         }
         return new Curves(stepsPerInterval, points);
+    }
+
+    /** Returns a metric's best finite value in the whole run, or empty if it has none. */
+    public synchronized Optional<CurvePoint> best(String name) {
+        int column = line.names().indexOf(name);
+        double sign = MetricNames.higherIsBetter(name) ? -1 : 1;
+        return StepBlock.merged(column > 0 ? blocks : List.of(), MAX_BLOCKS).stream()
+                .flatMap(all -> all.points(column, CurveAxis.STEP, false).stream())
+                .filter(point -> Double.isFinite(point.value()))
+                .min(Comparator.comparingDouble(point -> sign * point.value()));
+    }
+
+    /** Returns a metric's value at one step, or NaN if that step has none. */
+    public double valueAt(String name, long step) throws IOException {
+        Window window = new Window(CurveAxis.STEP, (double) step, (double) step, MAX_BLOCKS);
+        return curves(window, List.of(name)).points().get(name).stream()
+                .filter(point -> point.step() == step)
+                .mapToDouble(CurvePoint::value)
+                .findFirst()
+                .orElse(Double.NaN);
     }
 
     private static double linesInside(StepBlock block, Window window) {

@@ -25,8 +25,8 @@ import org.steelworks.ops.run.curves.MetricNames;
  */
 public record Ranking(
         String metric, List<LineChart.Point> last, Map<String, List<String>> keys, Set<Integer> unranked) {
-    /** The seed, and the keys that must differ between runs but change no result. */
-    private static final Pattern NO_SETTING = Pattern.compile("train\\.seed|(checkpoint|track)\\..*");
+    /** The keys that must differ between runs but change no result. */
+    private static final Pattern NO_EFFECT = Pattern.compile("(checkpoint|track)\\..*");
 
     /**
      * @param seeds how many runs the mean covers: those of this setting that got furthest, to {@code step}
@@ -58,9 +58,13 @@ public record Ranking(
         return MetricNames.higherIsBetter(metric) ? -value : value;
     }
 
+    static boolean changesResults(String key) {
+        return !NO_EFFECT.matcher(key).matches();
+    }
+
     public List<String> settingKeys() {
         return keys.keySet().stream()
-                .filter(NO_SETTING.asMatchPredicate().negate())
+                .filter(key -> changesResults(key) && !key.equals("train.seed"))
                 .toList();
     }
 

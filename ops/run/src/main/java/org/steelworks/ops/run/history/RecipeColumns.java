@@ -56,7 +56,7 @@ public final class RecipeColumns {
         }
     }
 
-    private static String unquoted(String yaml) {
+    static String unquoted(String yaml) {
         try {
             return yaml.startsWith("\"") ? Mappers.JSON.readTree(yaml).asText() : yaml;
         } catch (JsonProcessingException e) {

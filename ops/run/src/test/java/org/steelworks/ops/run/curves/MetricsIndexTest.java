@@ -72,6 +72,32 @@ class MetricsIndexTest {
     }
 
     @ParameterizedTest
+    @ValueSource(ints = {60, 9_000})
+    void shouldFindTheBestValueAndTheValueOfEachStepInForce(int steps) throws IOException {
+        Random random = new Random(steps);
+        train(1, steps, random);
+        append("{\"step\":" + (steps + 1) + ",\"loss\":-1e30,\"validation_reward\":9}\n");
+        train(steps / 2, steps, random);
+        append("{\"step\":" + (steps + 1) + ",\"validation_reward\":1}\n");
+        append("{\"step\":" + (steps + 2) + ",\"validation_reward\":2}\n");
+        append("{\"step\":" + (steps + 3) + ",\"validation_reward\":null}\n");
+        MetricsIndex index = index();
+
+        assertThat(index.best("loss").orElseThrow().step())
+                .isEqualTo(losses.keySet().stream()
+                        .min(Comparator.comparing(losses::get))
+                        .orElseThrow());
+        assertThat(index.best("validation_reward").orElseThrow().value()).isEqualTo(2);
+        assertThat(index.best("validation_loss")).isEmpty();
+        assertThat(index.best("unknown")).isEmpty();
+        for (long step = steps / 2 - 20; step <= steps / 2 + 20; step++) {
+            assertThat(index.valueAt("loss", step)).isCloseTo(losses.get(step), withinPercentage(PARSING_PERCENT));
+        }
+        assertThat(index.valueAt("validation_reward", steps)).isNaN();
+        assertThat(index.valueAt("loss", 2L * steps)).isNaN();
+    }
+
+    @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
     void shouldKeepTheExtremesOfEveryRangeThroughRollbacks(long seed) throws IOException {
         Random random = new Random(seed);
