@@ -2,6 +2,7 @@ package org.steelworks.ops.node.dashboard;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -20,7 +21,6 @@ import org.steelworks.ops.run.history.RecipeColumns;
 
 /** Renders a group of jobs: a sortable table, the means over seeds, and the charts of its best runs. */
 record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest request) {
-    private static final String SORT = "sort";
 
     /** @param text a job's cell for sorting, by the job's index; null if it has none */
     private record Column(String key, String heading, IntFunction<String> text, IntFunction<String> html) {}
@@ -140,27 +140,20 @@ record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest r
     private void table(Html html) {
         List<Column> columns = columns();
         String sort = request.query()
-                .getOrDefault(SORT, (MetricNames.higherIsBetter(ranking.metric()) ? "-" : "") + ranking.metric());
+                .getOrDefault(
+                        Sections.SORT, (MetricNames.higherIsBetter(ranking.metric()) ? "-" : "") + ranking.metric());
         boolean descending = sort.startsWith("-");
         List<Integer> order = new ArrayList<>(ranking.order());
         Sections sections = new Sections(html, words);
         sections.open("group", words.translate("group.title"));
-        // A narrow screen hides the headings, so the links stand above the table.
-        html.open("p", "class", "sorting").text(words.translate("group.sort"));
+        Map<String, String> headings = new LinkedHashMap<>();
         for (Column column : columns) {
-            boolean chosen = column.key().equals(sort.substring(descending ? 1 : 0));
-            if (chosen) {
+            headings.put(column.key(), column.heading().replace("#", ""));
+            if (column.key().equals(sort.substring(descending ? 1 : 0))) {
                 order.sort(Comparator.comparing(column.text()::apply, RecipeColumns.order(descending)));
             }
-            html.element(
-                    "a",
-                    column.heading().replace("#", "") + (!chosen ? "" : descending ? " ↓" : " ↑"),
-                    "href",
-                    request.url(SORT, (chosen && !descending ? "-" : "") + column.key(), "group"),
-                    "aria-current",
-                    chosen ? "true" : null);
         }
-        html.close("p");
+        sections.sortLinks(headings, sort, "group", request);
         if (!ranking.unranked().isEmpty()) {
             // Only the order of a metric is a ranking.
             if (jobs.stream()

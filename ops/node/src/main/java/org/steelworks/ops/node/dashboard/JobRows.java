@@ -7,21 +7,26 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Collectors;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
-import org.steelworks.core.job.LeadingMetric;
 import org.steelworks.ops.node.status.ClusterSnapshot;
-import org.steelworks.ops.run.curves.MetricNames;
 
 /** Renders jobs as a table. A sweep is one row, which opens. */
 record JobRows(Html html, Words words, ClusterSnapshot snapshot) {
     /** Renders one page of the jobs that match the filter, with pagination links. */
     void jobs(PageRequest request) {
         Sections sections = new Sections(html, words);
-        Page<List<JobView>> page = JobListSection.of(snapshot.jobs(), JobListSection.Options.of(request));
+        JobListSection.Options options = JobListSection.Options.of(request);
+        Page<List<JobView>> page = JobListSection.of(snapshot, options);
         sections.open("jobs", words.translate("jobs.title"));
+        if (snapshot.jobs().size() > 1) {
+            Map<String, String> headings = new LinkedHashMap<>(Map.of("", words.translate("jobs.default_order")));
+            for (JobListSection.Column column : JobListSection.Column.values()) {
+                headings.put(column.key(), words.translate("col." + column.key()));
+            }
+            sections.sortLinks(headings, options.column().isPresent() ? options.sort() : "", "jobs", request);
+        }
         Table table = open(words.translate(snapshot.jobs().isEmpty() ? "jobs.none" : "jobs.none_such"));
         for (List<JobView> row : page.rows()) {
             if (row.size() == 1) {
@@ -80,7 +85,7 @@ record JobRows(Html html, Words words, ClusterSnapshot snapshot) {
                 progressBar(job.step(), job.steps()),
                 "#" + Sections.timeLeft(snapshot, job),
                 "#" + leadingMetric(job),
-                "#" + Words.number(snapshot.isStalled(job) ? null : job.tokensPerSecond(), 0),
+                "#" + Words.number(JobListSection.rate(List.of(job), snapshot), 0),
                 "#" + job.workers(),
                 "#" + job.priority(),
                 words.age(job.changedMs()));
@@ -121,9 +126,6 @@ record JobRows(Html html, Words words, ClusterSnapshot snapshot) {
         Map<String, Long> badges = jobs.stream()
                 .collect(Collectors.groupingBy(
                         job -> words.badge(job, snapshot), LinkedHashMap::new, Collectors.counting()));
-        List<JobView> active = jobs.stream()
-                .filter(job -> job.state().active() && !snapshot.isStalled(job))
-                .toList();
         table.row(
                 key,
                 new Html()
@@ -140,22 +142,13 @@ record JobRows(Html html, Words words, ClusterSnapshot snapshot) {
                         .map(badge -> "<div>" + Words.count(badge.getValue()) + " × " + badge.getKey() + "</div>")
                         .collect(Collectors.joining()),
                 groupLink(oldest, words.translate("group.size", Words.count(jobs.size()))),
-                progressBar(
-                        jobs.stream().mapToLong(JobView::step).sum(),
-                        jobs.stream().mapToLong(JobView::steps).sum()),
+                progressBar(JobListSection.step(jobs), JobListSection.steps(jobs)),
                 "#–",
                 "#–",
-                "#"
-                        + Words.number(
-                                active.stream()
-                                        .map(JobView::tokensPerSecond)
-                                        .filter(Objects::nonNull)
-                                        .reduce(Double::sum)
-                                        .orElse(null),
-                                0),
-                "#" + jobs.stream().mapToInt(JobView::workers).sum(),
-                "#" + jobs.stream().mapToInt(JobView::priority).max().orElseThrow(),
-                words.age(jobs.stream().mapToLong(JobView::changedMs).max().orElseThrow()));
+                "#" + Words.number(JobListSection.rate(jobs, snapshot), 0),
+                "#" + JobListSection.workers(jobs),
+                "#" + JobListSection.priority(jobs),
+                words.age(JobListSection.changedMs(jobs)));
         if (request.isOpen(key)) {
             jobs.stream().limit(Page.ROWS).forEach(job -> addJob(table, job, true, request));
             if (jobs.size() > Page.ROWS) {
@@ -165,12 +158,10 @@ record JobRows(Html html, Words words, ClusterSnapshot snapshot) {
     }
 
     private String leadingMetric(JobView job) {
-        if (job.loss() == null) {
-            return "–";
-        }
-        LeadingMetric metric =
-                Objects.requireNonNullElse(job.leading(), new LeadingMetric(MetricNames.LOSS, job.loss()));
-        return Words.number(metric.value(), 4) + new Html().element("div", words.metric(metric.name()), "class", "sub");
+        return JobListSection.metric(job)
+                .map(metric -> Words.number(metric.value(), 4)
+                        + new Html().element("div", words.metric(metric.name()), "class", "sub"))
+                .orElse("–");
     }
 
     private static String progressBar(long step, long steps) {

@@ -35,6 +35,12 @@ record PageRequest(Map<String, String> query, Permissions permissions) {
         return new PageRequest(call.query(), call.permissions());
     }
 
+    PageRequest without(String parameter) {
+        Map<String, String> rest = new TreeMap<>(query);
+        rest.remove(parameter);
+        return new PageRequest(rest, permissions);
+    }
+
     /** The search text, or empty to show all rows. */
     String text() {
         return query.getOrDefault("q", "").strip();

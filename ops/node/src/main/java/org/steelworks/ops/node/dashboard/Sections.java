@@ -3,9 +3,11 @@ package org.steelworks.ops.node.dashboard;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
@@ -18,6 +20,9 @@ import org.steelworks.ops.run.plan.Eta;
 
 /** The sections that several pages show. Each has an id and is replaced as a whole when it changes. */
 record Sections(Html html, Words words) {
+    /** The query parameter with the key of the column to sort by, after a minus sign for a descending order. */
+    static final String SORT = "sort";
+
     private static final int MAX_JOB_LINKS = 3;
 
     void open(String id, String title) {
@@ -123,9 +128,37 @@ record Sections(Html html, Words words) {
 
     /** Formats a job's remaining time at the current rate, or a dash if it is unknown. */
     static String timeLeft(ClusterSnapshot snapshot, JobView job) {
-        RunFacts run = snapshot.runs().get(job.id().value());
-        Double seconds = run == null || snapshot.isStalled(job) ? null : run.secondsLeft(job);
+        Double seconds = secondsLeft(snapshot, job);
         return seconds == null ? "–" : Eta.format(seconds);
+    }
+
+    static @Nullable Double secondsLeft(ClusterSnapshot snapshot, JobView job) {
+        RunFacts run = snapshot.runs().get(job.id().value());
+        return run == null || snapshot.isStalled(job) ? null : run.secondsLeft(job);
+    }
+
+    /**
+     * Renders the links that sort a table and return to its first page. They stand above the table, because a narrow
+     * screen hides its headings.
+     *
+     * @param headings the links' texts by column key. The empty key is the default order, which has no direction
+     * @param sort the current value of {@link #SORT}
+     */
+    void sortLinks(Map<String, String> headings, String sort, String section, PageRequest request) {
+        PageRequest firstPage = request.without(JobListSection.PAGE);
+        html.open("p", "class", "sorting").text(words.translate("group.sort"));
+        headings.forEach((key, heading) -> {
+            boolean ascending = !key.isEmpty() && sort.equals(key);
+            boolean descending = sort.equals("-" + key);
+            html.element(
+                    "a",
+                    heading + (ascending ? " ↑" : descending ? " ↓" : ""),
+                    "href",
+                    firstPage.url(SORT, (ascending ? "-" : "") + key, section),
+                    "aria-current",
+                    descending || sort.equals(key) ? "true" : null);
+        });
+        html.close("p");
     }
 
     /**
@@ -184,6 +217,9 @@ record Sections(Html html, Words words) {
                     group.key().equals(options.state()) ? "" : null);
         }
         html.close("select").close("label");
+        if (options.column().isPresent()) {
+            html.open("input", "type", "hidden", "name", SORT, "value", options.sort());
+        }
         html.element("button", words.translate("filter.go"), "type", "submit").close("form");
     }
 

@@ -92,7 +92,7 @@ class TrustPagesTest {
         assertThat(section(overview(), "attention"))
                 .contains("2\u202f000 in all", "/?state=doubtful")
                 .hasSizeLessThan(8_000);
-        assertThat(JobListSection.of(cluster.snapshot().jobs(), new JobListSection.Options("doubtful", "", 1))
+        assertThat(JobListSection.of(cluster.snapshot(), new JobListSection.Options("doubtful", "", "", 1))
                         .totalRows())
                 .isEqualTo(2_000);
     }
