@@ -91,7 +91,34 @@ class JobChangesTest {
         return new ChangeRule.Unchanged(job, null);
     }
 
+    private JobScheduler.Submit submitWithLimit(long seconds) {
+        JobOwner ada = new JobOwner("ada", 0, 0, "id", false, 90);
+        return new JobScheduler.Submit(
+                "key", FINE_TUNING, "r.yaml", folder.toString(), dir, null, 0, ada, null, null, 0, seconds, null);
+    }
+
     // ---- submissions
+
+    @Test
+    void shouldJournalATimeLimitWithItsSubmissionOrResume() throws IOException {
+        assertThat(decide(submitWithLimit(91))).isInstanceOf(ChangeRule.Refuse.class);
+        ChangeRule.Change submitted = (ChangeRule.Change) decide(submitWithLimit(60));
+        submitted.events().forEach(table::apply);
+        JobId id = submitted.job().id();
+
+        assertThat(table.time(id).limitSeconds()).isEqualTo(60);
+        assertThat(decide(submitWithLimit(60))).isEqualTo(unchanged(table.find(id)));
+        assertThat(decide(submitWithLimit(0))).isEqualTo(unchanged(table.find(id)));
+        assertThat(decide(submitWithLimit(61))).as("the key is taken").isInstanceOf(ChangeRule.Refuse.class);
+
+        cluster.stop(id);
+        assertThat(((ChangeRule.Change) decide(new JobScheduler.Resume(id, null))).further())
+                .isEmpty();
+        ((ChangeRule.Change) decide(new JobScheduler.Resume(id, false, null, 120, null)))
+                .events()
+                .forEach(table::apply);
+        assertThat(table.time(id).limitSeconds()).isEqualTo(120);
+    }
 
     @Test
     void shouldReadASubmissionWithTheCommitsOfTheLastJobInItsFolder() {
