@@ -5,12 +5,15 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -254,6 +257,31 @@ class DownloadCommandTest {
 
         assertThat(response.statusCode()).isEqualTo(400);
         assertThat(response.body()).contains("query parameter");
+    }
+
+    @Test
+    void shouldRefuseTheMergedModelOfAClusterThatIgnoresTheForm() throws Exception {
+        HttpServer earlier = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        earlier.createContext("/", exchange -> {
+            try (exchange) {
+                byte[] job = "{\"state\": \"succeeded\"}".getBytes(StandardCharsets.UTF_8);
+                exchange.getResponseHeaders().add("X-Archive-Version", "ab");
+                exchange.getResponseHeaders().add("X-Archive-Bytes", "1024");
+                exchange.sendResponseHeaders(200, job.length);
+                exchange.getResponseBody().write(job);
+            }
+        });
+        earlier.start();
+        try {
+            String url = "http://127.0.0.1:" + earlier.getAddress().getPort();
+            for (String option : List.of("--adapter", "--format=gguf")) {
+                assertRefused(
+                        steelAt(url, server.tokens.tokenFile(), "download", "sft-0001", "--out", out, option),
+                        "the cluster has an earlier release");
+            }
+        } finally {
+            earlier.stop(0);
+        }
     }
 
     @Test
