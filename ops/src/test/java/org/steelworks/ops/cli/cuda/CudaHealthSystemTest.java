@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,8 +14,10 @@ import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.cli.NodeProcesses;
+import org.steelworks.ops.cli.TinyRun;
 
 /** Reads the stand-in's NVML through real nodes. {@code gpu-actors/src/test/cuda/README.md} describes its files. */
 @Tag("cuda")
@@ -51,6 +54,39 @@ class CudaHealthSystemTest {
             checkValues(nodes);
             checkXids(nodes);
             checkHangAndLoss(nodes);
+        }
+    }
+
+    @Test
+    @Timeout(600)
+    void shouldChartTheLoadOnARunsGpu() throws Exception {
+        write("nvml-0", "busy 5");
+        write("nvml-2", "busy 97");
+        Path recipe = TinyRun.write(folder.resolve("inputs"), TinyRun.ENDLESS);
+        try (NodeProcesses nodes = new NodeProcesses(folder)) {
+            nodes.start(NodeProcesses.CONTROL, "control, data");
+            nodes.start(
+                    "far",
+                    "gpu",
+                    Map.of(
+                            "STAND_IN_FOLDER",
+                            folder.toString(),
+                            "STAND_IN_USED_MIB",
+                            "1536",
+                            "CUDA_VISIBLE_DEVICES",
+                            "2"),
+                    "worker { slots = 1, threads = 1 }");
+            nodes.awaitWorkers("idle");
+            String job = nodes.ok("submit", recipe, "--set", "train.device=cuda");
+
+            await().atMost(Duration.ofMinutes(5))
+                    .pollInterval(Duration.ofSeconds(1))
+                    .until(() -> nodes.get("/ui/runs/" + job).body().contains("chart-gpu_memory_gib"));
+            JsonNode curves = new ObjectMapper()
+                    .readTree(nodes.get("/api/v1/jobs/" + job + "/curves").body())
+                    .path("curves");
+            assertThat(curves.at("/gpu_utilization/value/0").asDouble()).isEqualTo(0.97);
+            assertThat(curves.at("/gpu_memory_gib/value/0").asDouble()).isEqualTo(1.5);
         }
     }
 

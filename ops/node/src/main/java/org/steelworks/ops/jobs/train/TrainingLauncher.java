@@ -40,6 +40,7 @@ import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.run.machine.RunPlanSettings;
 import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.feed.RunFeeder;
 import org.steelworks.data.feed.ShardRequest;
 import org.steelworks.data.finetune.row.ReportLine;
@@ -51,6 +52,7 @@ import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.ops.jobs.eval.DpoReferenceJob;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.JobTasks;
+import org.steelworks.ops.platform.machine.GpuReadings;
 import org.steelworks.ops.run.curves.RunSinks;
 import org.steelworks.ops.run.curves.StepListener;
 import org.steelworks.ops.run.data.AddedShards;
@@ -116,6 +118,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             Consumer<RunObservation> watcher,
             Clock clock,
             StepListener meters,
+            GpuReadings gpus,
             Function<Path, Replication> copies) {}
 
     private final RunRequest request;
@@ -587,6 +590,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 listeners,
                 RunFiles.LOCK_WAIT,
                 node.copies().apply(request.dir()));
+        if (spec.train().device() == TrainSpec.Device.CUDA) {
+            files.recordLoadFrom(node.gpus());
+        }
         inputChanges.forEach(change -> files.event(RunNotice.of(RunNotice.Type.INPUT_CHANGED, 0, "", -1, change)));
         ActorRef<Message> self = getContext().getSelf();
         ActorRef<RunUpdate> updates =

@@ -11,6 +11,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -144,6 +145,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     private final BoundedTable<JobView> jobs =
             new BoundedTable<>(MAX_JOBS, job -> job.state().ended());
     private final BoundedTable<NodeFigures> nodes = new BoundedTable<>(MAX_NODES, figures -> false);
+    private final Consumer<NodeFigures> figuresListener;
     private final BoardHistory history;
     private final HealthHistory health = new HealthHistory(MAX_NODES + MAX_ACTORS + MAX_WORKERS);
     private final Acknowledgements acknowledgements = new Acknowledgements();
@@ -162,8 +164,10 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     private ClusterSnapshot snapshot;
     private List<Alert> alerts = List.of();
 
-    private StatusBoard(ActorContext<Command> context, Clock clock, String node, Path dir) {
+    private StatusBoard(
+            ActorContext<Command> context, Clock clock, String node, Path dir, Consumer<NodeFigures> figuresListener) {
         super(context);
+        this.figuresListener = figuresListener;
         this.clock = clock;
         // Ids start at the wall-clock time, so a subscriber with an id from an earlier board gets a reset.
         this.changeId = clock.millis();
@@ -189,10 +193,15 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     /** The board of the control node {@code node}, whose folder is {@code dir}. */
     public static Behavior<Command> create(Clock clock, String node, Path dir) {
+        return create(clock, node, dir, figures -> {});
+    }
+
+    /** @param figuresListener receives every node's samples with their time of receipt, and must not block */
+    public static Behavior<Command> create(Clock clock, String node, Path dir, Consumer<NodeFigures> figuresListener) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             timers.startTimerWithFixedDelay(new Tick(), TICK_INTERVAL);
             timers.startTimerWithFixedDelay(new BroadcastRoster(), ROSTER_BROADCAST_INTERVAL);
-            return new StatusBoard(context, clock, node, dir);
+            return new StatusBoard(context, clock, node, dir, figuresListener);
         }));
     }
 
@@ -336,7 +345,9 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     private Behavior<Command> onNodeSampled(NodeRead sample) {
         // Publish no change. Resource samples arrive every few seconds, and do not justify redrawing the pages.
-        nodes.put(sample.figures().node(), sample.figures().receivedAt(clock.millis()));
+        NodeFigures figures = sample.figures().receivedAt(clock.millis());
+        nodes.put(figures.node(), figures);
+        figuresListener.accept(figures);
         snapshot = null;
         return this;
     }

@@ -52,6 +52,7 @@ import org.steelworks.ops.node.status.ResourceSampler;
 import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.TaskSettings;
+import org.steelworks.ops.platform.machine.GpuReadings;
 import org.steelworks.ops.platform.version.ProductVersion;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.remote.webhook.Webhooks;
@@ -113,10 +114,12 @@ record NodeGuardian(
         ActorSystem<Void> system = context.getSystem();
         Clock clock = Clock.systemUTC();
         Meters meters = new Meters();
+        GpuReadings gpus = new GpuReadings();
         context.spawn(ActorHealthReporter.create(settings.name()), "actor-health");
         context.spawn(DeadLetterCounter.create(meters), "letters");
         ActorRef<StatusBoard.Command> board = context.spawn(
-                ActorHealth.monitored("status board", StatusBoard.create(clock, settings.name(), settings.dir())),
+                ActorHealth.monitored(
+                        "status board", StatusBoard.create(clock, settings.name(), settings.dir(), gpus::add)),
                 "status-board",
                 ActorHealth.props());
         if (!webhooks.isEmpty()) {
@@ -162,7 +165,7 @@ record NodeGuardian(
         CopiedJobs copiedJobs = new CopiedJobs(jobsDir, settings.name(), FactFolder.in(jobsDir));
         Replicas replicas = startReplication(context, copiedJobs, clock);
         TrainingLauncher.NodeServices services =
-                new TrainingLauncher.NodeServices(feeds, reporter::run, clock, meters, replicas.ofRun());
+                new TrainingLauncher.NodeServices(feeds, reporter::run, clock, meters, gpus, replicas.ofRun());
         context.spawn(
                 dutyReporter(config, settings, tokens::databaseFailure, replicas.copiers(), broadcaster),
                 "duty-reader",

@@ -23,6 +23,8 @@ public final class MetricNames {
     public static final String LR = "lr";
     public static final String TOKENS_PER_SECOND = "tokens_per_second";
     public static final String DATA_WAIT = "data_wait";
+    public static final String GPU_UTILIZATION = "gpu_utilization";
+    public static final String GPU_MEMORY = "gpu_memory_gib";
 
     static final String VALIDATION_PREFIX = "validation_";
 
@@ -41,7 +43,9 @@ public final class MetricNames {
             "divergence",
             TOKENS_PER_SECOND,
             LR,
-            GRAD_NORM);
+            GRAD_NORM,
+            GPU_UTILIZATION,
+            GPU_MEMORY);
 
     /** The metrics that Steelworks itself records. */
     static final Set<String> STANDARD = Stream.concat(

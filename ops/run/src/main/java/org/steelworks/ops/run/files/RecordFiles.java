@@ -24,6 +24,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.RunProgress;
 import org.steelworks.core.run.RunStorage;
 import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.ops.platform.machine.GpuReadings;
 import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.folder.FolderLock;
 import org.steelworks.ops.run.folder.RunFolder;
@@ -40,7 +41,7 @@ final class RecordFiles implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(RecordFiles.class);
 
     /** A queued step, with the additional values for its metrics line. */
-    record PendingStep(StableStep step, int workers, long generation, double peakFlops) {
+    record PendingStep(StableStep step, int workers, long generation, double peakFlops, GpuReadings.Load gpus) {
         Decision decision() {
             return step.decision();
         }
@@ -50,7 +51,7 @@ final class RecordFiles implements Closeable {
         }
 
         PendingStep withValidation(double result) {
-            return new PendingStep(step.withValidationLoss(result), workers, generation, peakFlops);
+            return new PendingStep(step.withValidationLoss(result), workers, generation, peakFlops, gpus);
         }
     }
 

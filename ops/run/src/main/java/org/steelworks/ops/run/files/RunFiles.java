@@ -48,7 +48,9 @@ import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StableStep;
+import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.protocol.WorkerProtocol;
@@ -64,6 +66,7 @@ import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.run.machine.WorkerTime;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.MixtureChange;
+import org.steelworks.ops.platform.machine.GpuReadings;
 import org.steelworks.ops.platform.version.BuildsFile;
 import org.steelworks.ops.run.curves.RewardSignal;
 import org.steelworks.ops.run.folder.FolderLock;
@@ -108,6 +111,9 @@ public final class RunFiles implements RunStorage {
     private CheckpointSaves saves;
     private volatile Host host;
     private volatile CheckpointBackup backup = CheckpointBackup.NONE;
+    /** Null unless the run trains on GPUs. */
+    private volatile GpuReadings gpus;
+
     private boolean closing;
     private volatile Supplier<CompletionStage<Void>> beforeClosing = () -> CompletableFuture.completedFuture(null);
     /** The chapter being replayed in replay-only mode, or null. */
@@ -137,7 +143,8 @@ public final class RunFiles implements RunStorage {
     /** Why a chapter or a data change cannot be written, or an empty reason. */
     private Reason spaceError = Reason.NONE;
 
-    private int workers = 1;
+    private List<WorkerId> members = List.of();
+    private long generationBeganMs;
     private long generation;
     private double peakFlops = Double.NaN;
 
@@ -296,6 +303,11 @@ public final class RunFiles implements RunStorage {
                 .orElse(null);
     }
 
+    /** Adds the load on the members' GPUs to the metrics of later steps. */
+    public void recordLoadFrom(GpuReadings readings) {
+        gpus = readings;
+    }
+
     /** Makes the run look in the backup too, whenever it returns to a checkpoint. */
     public void restoreFrom(CheckpointBackup source) {
         backup = source;
@@ -396,7 +408,8 @@ public final class RunFiles implements RunStorage {
     public void onNewGeneration(GenerationPlan plan, Fingerprint fingerprint, double peak) {
         saves.onNewGeneration(plan, fingerprint);
         run(() -> {
-            workers = plan.generation().members().size();
+            members = plan.generation().members().stream().map(Member::worker).toList();
+            generationBeganMs = clock.millis();
             generation = plan.generation().number();
             peakFlops = peak;
             shardIntegrity.onGenerationJournalled();
@@ -424,8 +437,10 @@ public final class RunFiles implements RunStorage {
         // Drop the cached checkpoint checks here too, because after a failover training may continue without a call to
         // findBase.
         checkpointCheckCache.clear();
+        GpuReadings.Load load =
+                gpus == null ? GpuReadings.Load.UNKNOWN : gpus.of(members, generationBeganMs, clock.millis());
         for (StableStep step : steps) {
-            files.add(new RecordFiles.PendingStep(step, workers, generation, peakFlops));
+            files.add(new RecordFiles.PendingStep(step, Math.max(1, members.size()), generation, peakFlops, load));
         }
     }
 

@@ -10,6 +10,7 @@ import org.steelworks.core.ledger.StepRecord;
 import org.steelworks.core.model.FlopCount;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.gpu.objective.ObjectiveMetrics;
+import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 import org.steelworks.ops.run.folder.RunFolder;
 
@@ -37,6 +38,7 @@ final class StepLines {
      *   <li>A validation result appears only if the weights after the step, or before the first step, were validated.
      *   <li>{@code data_wait}, in seconds, appears only if the step waited for data.
      *   <li>{@code mfu} is the step's {@link FlopCount} divided by its wall time and the devices' peak FLOP/s.
+     *   <li>The load on the GPUs appears only if it is known.
      *   <li>After the first chapter, lines include {@code chapter}. A chapter's first line lists the earlier steps that
      *       it {@code supersedes}.
      * </ul>
@@ -58,6 +60,8 @@ final class StepLines {
         put(line, "tokens_per_second", tokensPerSecond(seconds));
         put(line, "mfu", stepFlops / seconds / (step.peakFlops() * step.workers()));
         line.put("workers", step.workers()).put("generation", step.generation());
+        putIfKnown(line, MetricNames.GPU_UTILIZATION, step.gpus().utilization());
+        putIfKnown(line, MetricNames.GPU_MEMORY, step.gpus().memoryGib());
         boolean reportsReward = folder.traits().kind().hasRewards();
         if (decision.validationLoss() != null) {
             put(
@@ -94,6 +98,12 @@ final class StepLines {
             put(line, "recovery_seconds", notice.recoverySeconds());
         }
         return line;
+    }
+
+    private static void putIfKnown(ObjectNode line, String key, double value) {
+        if (!Double.isNaN(value)) {
+            line.put(key, value);
+        }
     }
 
     private static void put(ObjectNode line, String key, double value) {

@@ -17,4 +17,23 @@ public final class SampleGpu {
             null);
 
     private SampleGpu() {}
+
+    /** Returns the figures of a node with these GPUs, as they were received at a time. */
+    public static NodeFigures node(String name, long heardMs, NodeFigures.Device... gpus) {
+        return new NodeFigures(
+                name,
+                heardMs,
+                1,
+                8,
+                0.5,
+                2,
+                1,
+                List.of(),
+                List.of(gpus),
+                new Processors(false, 0, 0, 0),
+                "0.1.0",
+                "3f2a91bc",
+                "0123456789ab",
+                heardMs);
+    }
 }

@@ -80,6 +80,9 @@ import org.steelworks.core.testkit.TestModels;
 import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.plan.FeedPlan;
 import org.steelworks.data.shard.ShardDamage;
+import org.steelworks.ops.platform.machine.GpuReadings;
+import org.steelworks.ops.platform.machine.NodeFigures;
+import org.steelworks.ops.platform.machine.SampleGpu;
 import org.steelworks.ops.run.folder.DataFiles;
 import org.steelworks.ops.run.folder.RunDataFile;
 import org.steelworks.ops.run.folder.RunFolder;
@@ -284,6 +287,26 @@ class RunFilesTest {
         // The teacher adds 2 FLOPs to the 6 of each weight in the next test.
         assertThat(lines("metrics.jsonl").get(0).get("mfu").doubleValue())
                 .isCloseTo(30_670_848.0 * 8 / 6 * 8 / 2 / 2e9, within(1e-12));
+    }
+
+    @Test
+    void shouldRecordTheLoadOnGpusInTheMetricsOnly() throws Exception {
+        GpuReadings readings = new GpuReadings();
+        NodeFigures.Device gpu = new NodeFigures.Device("cuda:0", 0.97, 80L << 30, 3L << 29, SampleGpu.HEALTHY);
+        RunFiles files = open(1);
+        files.recordLoadFrom(readings);
+        readings.add(SampleGpu.node("node-1", clock.millis() - 1, gpu));
+        get(files.record(List.of(step(1))));
+        readings.add(SampleGpu.node("node-1", clock.millis(), gpu));
+        get(files.record(List.of(step(2))));
+        get(files.close());
+
+        List<JsonNode> metrics = lines("metrics.jsonl");
+        assertThat(metrics.get(0).toString())
+                .as("a reading from before the generation")
+                .doesNotContain("gpu");
+        assertThat(metrics.get(1).toString()).contains("\"gpu_utilization\":0.97,\"gpu_memory_gib\":1.5");
+        assertThat(lines("ledger.jsonl").toString()).doesNotContain("gpu");
     }
 
     @Test
