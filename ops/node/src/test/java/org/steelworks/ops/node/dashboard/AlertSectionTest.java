@@ -14,6 +14,8 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.node.status.Alert;
 import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.node.status.SampleCluster;
+import org.steelworks.ops.node.status.WorkerView;
 
 class AlertSectionTest {
     private static ClusterSnapshot cluster(Alert... alerts) {
@@ -83,6 +85,19 @@ class AlertSectionTest {
         assertThat(ClusterPage.render(Language.EN, snapshot, PageRequest.EMPTY))
                 .contains("Nodes with a problem right now: node-2.")
                 .doesNotContain("Nothing needs attention");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldNotShowTheAllClearAboveTheRedCounterOfAWorker(WorkerView.State state) {
+        SampleCluster cluster = new SampleCluster().worker(SampleCluster.WRONG, state);
+        if (state == WorkerView.State.EXCLUDED) {
+            cluster.drain(SampleCluster.WRONG);
+        }
+
+        String page = ClusterPage.render(Language.EN, cluster.snapshot(), PageRequest.EMPTY);
+
+        assertThat(page.contains("Nothing needs attention")).isNotEqualTo(page.contains("1 to check"));
     }
 
     @Test
