@@ -17,6 +17,7 @@ final class DataStallMonitor {
     private static final int WINDOW_STEPS = 5;
     private static final long SLOW_PERCENT = 10;
     private static final long STEADY_PERCENT = 5;
+    private static final long UNKNOWN = Long.MAX_VALUE;
 
     private final Consumer<RunNotice> events;
 
@@ -24,6 +25,10 @@ final class DataStallMonitor {
     private final TreeMap<Long, Long> maxWaitNsByStep = new TreeMap<>();
 
     private long generation;
+
+    /** Steps up to this one count for no window. It is unknown until the generation first reports its steps. */
+    private long startedThroughStep = UNKNOWN;
+
     private boolean slow;
     private int windowSteps;
     private long windowDurationNs;
@@ -36,9 +41,20 @@ final class DataStallMonitor {
     /** Resets the statistics for a new generation, which may use another data loader. */
     void generation(long number) {
         generation = number;
+        startedThroughStep = UNKNOWN;
         slow = false;
         maxWaitNsByStep.clear();
         startWindow();
+    }
+
+    /**
+     * Notes the last step that the members have decided. Only the first report of a generation matters. The step after it
+     * may have begun before this coordinator started the feed, so its wait may be the outage of a takeover.
+     */
+    void onDecided(long inGeneration, long step) {
+        if (inGeneration == generation && startedThroughStep == UNKNOWN) {
+            startedThroughStep = step + 1;
+        }
     }
 
     void recordWait(long inGeneration, long step, long waitNs) {
@@ -51,7 +67,7 @@ final class DataStallMonitor {
     StableStep record(StableStep step) {
         long maxWaitNs = Math.max(step.blocksWaitNs(), maxWaitNsByStep.getOrDefault(step.step(), 0L));
         maxWaitNsByStep.headMap(step.step(), true).clear();
-        if (step.durationNs() > 0) {
+        if (step.durationNs() > 0 && step.step() > startedThroughStep) {
             windowSteps++;
             windowDurationNs += step.durationNs();
             windowWaitNs += Math.min(maxWaitNs, step.durationNs());

@@ -294,6 +294,8 @@ final class RunDriver implements CoordinatorPort {
                 && notice.run().equals(run)) {
             if (notice.notice() instanceof StepNotice.Waited waited) {
                 dataStalls.recordWait(waited.generation(), waited.step(), waited.waitNs());
+            } else if (notice.notice() instanceof StepNotice.Stable stable) {
+                dataStalls.onDecided(stable.generation(), stable.decided());
             }
             stateMachine.onNotice(notice.member(), notice.notice(), nowNs());
 

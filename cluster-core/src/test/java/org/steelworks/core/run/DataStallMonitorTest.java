@@ -36,7 +36,24 @@ class DataStallMonitorTest {
     }
 
     @Test
+    void shouldRecordButNotJudgeTheWaitThatBeganBeforeATakeover() {
+        monitor.generation(2);
+        monitor.onDecided(1, 0);
+        monitor.onDecided(2, 1);
+        monitor.onDecided(2, 9);
+        recordStep(0);
+        assertThat(recordStep(10 * SECOND_NS).blocksWaitNs()).isEqualTo(10 * SECOND_NS);
+        for (int i = 0; i < 5; i++) {
+            recordStep(2 * SECOND_NS);
+        }
+        assertThat(events).extracting(RunNotice::step).containsExactly(7L);
+    }
+
+    @Test
     void shouldAlertOnceAndRecoverOnlyWellBelowTheLimit() {
+        monitor.generation(1);
+        monitor.onDecided(1, 0);
+        recordStep(0);
         for (long percent : new long[] {9, 20, 30, 7, 4}) {
             for (int i = 0; i < 5; i++) {
                 recordStep(percent * SECOND_NS / 10);
@@ -45,7 +62,7 @@ class DataStallMonitorTest {
         assertThat(events)
                 .extracting(RunNotice::type)
                 .containsExactly(RunNotice.Type.DATA_SLOW, RunNotice.Type.DATA_STEADY);
-        assertThat(events).extracting(RunNotice::step).containsExactly(10L, 25L);
+        assertThat(events).extracting(RunNotice::step).containsExactly(11L, 26L);
         assertThat(events.get(0).reason()).contains("20 %");
     }
 }

@@ -113,6 +113,8 @@ public final class SimJob {
     public final Set<Long> chapterEnds = new HashSet<>();
 
     int feedPort = 1;
+    /** The feed ignores requests until then. */
+    long feedSilentUntilNs;
     /** Whether the run's journal has lost events since its newest generation, so that the workers' state may be given up. */
     public boolean runJournalWentBack;
 

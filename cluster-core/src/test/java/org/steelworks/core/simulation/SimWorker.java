@@ -1035,6 +1035,9 @@ public final class SimWorker implements StepPort {
 
     @Override
     public void requestBlocks(long generation, long first, long last, LeafRange leaves, AuditTask audit) {
+        if (world.now() < job.feedSilentUntilNs) {
+            return;
+        }
         for (long step = first; step <= last; step++) {
             for (int leaf = 0; leaf < job.reference.leaves; leaf++) {
                 if ((leaves.contains(leaf) || audit.needs(step, leaf)) && !world.chance(0.02)) {

@@ -7,6 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.job.JobEvent;
 import org.steelworks.core.job.JobState;
+import org.steelworks.core.run.machine.RunNotice;
 
 /** Scenarios in which a frozen scheduler wakes after another has taken over. */
 class TakeoverScenarioTest {
@@ -36,6 +37,32 @@ class TakeoverScenarioTest {
             scenario.finish();
 
             assertThat(scenario.view(job).priority()).isOne();
+        });
+    }
+
+    /** The feed runs on the control node, so the workers wait for data during the outage. */
+    @Test
+    void shouldReportASlowFeedButNotTheOutageOfATakeover() {
+        Scenario.run(2, scenario -> {
+            SimWorld world = scenario.world;
+            SimJob job = scenario.submit(2, 400);
+            scenario.awaitState(job, JobState.RUNNING);
+            scenario.awaitSteps(job, 5);
+
+            // A takeover that moves the feed also replaces the generation, so one takeover may not suffice.
+            for (int takeover = 0; takeover < 3; takeover++) {
+                job.feedSilentUntilNs = world.now() + 10_000 * MS;
+                world.control.supersede(10_000 * MS, 100 * MS, 100 * MS);
+                scenario.passSeconds(15);
+                scenario.awaitSteps(job, 70);
+            }
+            assertThat(job.events.ofType(RunNotice.Type.DATA_SLOW)).isEmpty();
+
+            for (int stall = 0; stall < 8; stall++) {
+                job.feedSilentUntilNs = world.now() + 4_000 * MS;
+                scenario.passSeconds(8);
+            }
+            assertThat(job.events.ofType(RunNotice.Type.DATA_SLOW)).isNotEmpty();
         });
     }
 
