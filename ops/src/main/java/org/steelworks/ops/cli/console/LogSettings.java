@@ -53,7 +53,7 @@ public final class LogSettings extends ContextAwareBase implements Configurator 
         loggerContext.getLogger("org.apache.pekko.remote.artery").setLevel(Level.ERROR);
         // Node and MemberLog log membership changes more clearly.
         loggerContext.getLogger("org.apache.pekko.cluster").setLevel(Level.ERROR);
-        loggerContext.addTurboFilter(new JoinAttemptLogFilter());
+        loggerContext.addTurboFilter(new PekkoLogFilter());
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 

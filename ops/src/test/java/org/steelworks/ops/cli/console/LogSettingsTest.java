@@ -107,6 +107,18 @@ class LogSettingsTest {
     }
 
     @Test
+    void shouldDropOnlyPekkosAdviceToUseACluster() throws Exception {
+        String lines = captureStderr(() -> {
+            var log = context.getLogger("org.apache.pekko.remote.RemoteActorRefProvider");
+            log.warn(
+                    "Pekko Cluster not in use - Using Pekko Cluster is recommended if you need remote watch and deploy.");
+            log.warn("Error while resolving ActorRef");
+        });
+
+        assertThat(lines.lines()).singleElement().asString().contains("Error while resolving");
+    }
+
+    @Test
     void shouldDeferToAUserConfigurationFile() {
         System.setProperty("logback.configurationFile", "/no/such/file.xml");
 

@@ -123,6 +123,8 @@ public final class WorkerMain {
         Config base = ConfigFactory.load();
         Map<String, Object> values = new HashMap<>(WorkerLink.settings(base));
         values.put("pekko.actor.provider", "remote");
+        // A worker is deliberately no cluster member. It talks only to its node.
+        values.put("pekko.remote.warn-about-direct-use", "off");
         values.put("pekko.remote.artery.propagate-harmless-quarantine-events", "off");
         values.put("pekko.scheduler.tick-duration", "50 ms");
         values.put("pekko.loglevel", "WARNING");

@@ -44,6 +44,7 @@ class WorkerMainSystemTest {
 
                 assertThat(first.pid()).isEqualTo(worker.pid());
                 assertThat(awaitUp(DEADLINE)).isEqualTo(first);
+                assertThat(folder.resolve("worker.log")).content().doesNotContain("ActorRefProvider directly");
             } finally {
                 worker.destroyForcibly().waitFor();
             }
