@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <cstdlib>
 #include <fstream>
 #include <iterator>
@@ -26,6 +27,11 @@ Device& only_device() {
 std::string file_in_folder(const std::string& name) {
     const char* folder = getenv("STAND_IN_FOLDER");
     return folder == nullptr ? "" : folder + ("/" + name);
+}
+
+std::string first_device_name() {
+    const std::vector<std::string> names = visible_devices();
+    return names.empty() ? "" : names[0];
 }
 
 }  // namespace
@@ -88,7 +94,17 @@ cudaError_t Device::release_context(int ordinal) {
 
 size_t Device::free_bytes() const {
     const size_t total = settings.card.memory_bytes;
-    return total - std::min(total, settings.foreign_bytes + allocated.bytes());
+    return total - std::min(total, foreign_bytes_on(first_device_name(), settings) + allocated.bytes());
+}
+
+void Device::publish_allocated() const {
+    const std::string name = "allocated-" + first_device_name() + "-" + std::to_string(getpid());
+    const std::string path = file_in_folder(name);
+    if (!path.empty()) {
+        const std::string next = file_in_folder("." + name);
+        std::ofstream(next) << allocated.bytes() << '\n';
+        std::rename(next.c_str(), path.c_str());
+    }
 }
 
 void Device::launched(Kernel& kernel, unsigned grid_x) {

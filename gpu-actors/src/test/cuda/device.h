@@ -67,6 +67,8 @@ struct Device {
     cudaError_t retain_context(int ordinal);
     cudaError_t release_context(int ordinal);
     size_t free_bytes() const;
+    // Tells NVML how much memory this process has allocated.
+    void publish_allocated() const;
     void launched(Kernel& kernel, unsigned grid_x);
     // Queues the time of a matrix product, and logs the idle time before it.
     void queue_product();

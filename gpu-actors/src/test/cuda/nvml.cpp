@@ -1,8 +1,10 @@
 // The part of NVML that libtorch and Steelworks use. Signatures, layouts and constants come from NVIDIA's header.
 #define NVML_NO_UNVERSIONED_FUNC_DEFS
+#include <glob.h>
 #include <nvml.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cstdio>
 #include <cstdlib>
@@ -62,6 +64,24 @@ unsigned long long value(nvmlDevice_t device, const std::string& key) {
 std::vector<unsigned> xids(nvmlDevice_t device) {
     std::ifstream file(file_of("xid", device));
     return {std::istream_iterator<unsigned>(file), std::istream_iterator<unsigned>()};
+}
+
+// The living processes that have a file allocated-DEVICE-PID.
+std::vector<nvmlProcessInfo_t> processes_on(nvmlDevice_t device) {
+    std::vector<nvmlProcessInfo_t> processes;
+    const std::string prefix = instance_of(device) < 0 ? file_of("allocated", device) : "";
+    glob_t files{};
+    if (!prefix.empty() && glob((prefix + "-*").c_str(), 0, nullptr, &files) == 0) {
+        for (size_t i = 0; i < files.gl_pathc; i++) {
+            const std::string pid = files.gl_pathv[i] + prefix.size() + 1;
+            nvmlProcessInfo_t process{static_cast<unsigned>(atoi(pid.c_str())), 0, 0xFFFFFFFF, 0xFFFFFFFF};
+            if (access(("/proc/" + pid).c_str(), F_OK) == 0 && std::ifstream(files.gl_pathv[i]) >> process.usedGpuMemory) {
+                processes.push_back(process);
+            }
+        }
+    }
+    globfree(&files);
+    return processes;
 }
 
 nvmlReturn_t answer(nvmlDevice_t device) {
@@ -169,9 +189,26 @@ EXPORT nvmlReturn_t nvmlDeviceGetMemoryInfo_v2(nvmlDevice_t device, nvmlMemory_v
     const bool whole = instance_of(device) < 0;
     memory->total = settings.card.memory_bytes / (whole ? 1 : 8);
     memory->reserved = 0;
-    memory->used = settings.foreign_bytes;
+    memory->used = whole ? foreign_bytes_on(std::to_string(device - devices), settings) : settings.foreign_bytes;
+    for (const nvmlProcessInfo_t& process : processes_on(device)) {
+        memory->used += process.usedGpuMemory;
+    }
+    memory->used = std::min(memory->used, memory->total);
     memory->free = memory->total - memory->used;
     return whole ? answer(device) : NVML_SUCCESS;
+}
+
+EXPORT nvmlReturn_t nvmlDeviceGetComputeRunningProcesses_v3(nvmlDevice_t device, unsigned* count,
+                                                            nvmlProcessInfo_t* infos) {
+    static_assert(sizeof(*infos) == 24, "NvmlDevice passes three longs for each process");
+    const std::vector<nvmlProcessInfo_t> processes = processes_on(device);
+    const bool fits = processes.size() <= *count;
+    *count = processes.size();
+    if (!fits) {
+        return NVML_ERROR_INSUFFICIENT_SIZE;
+    }
+    std::copy(processes.begin(), processes.end(), infos);
+    return instance_of(device) < 0 ? answer(device) : NVML_SUCCESS;
 }
 
 EXPORT nvmlReturn_t nvmlDeviceGetTemperature(nvmlDevice_t device, nvmlTemperatureSensors_t sensor, unsigned* celsius) {

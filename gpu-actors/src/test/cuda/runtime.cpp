@@ -230,6 +230,7 @@ EXPORT cudaError_t cudaMalloc(void** start, size_t bytes) {
         stop_process("the host cannot map " + std::to_string(bytes) + " bytes of device memory: " + strerror(errno));
     }
     device->allocated.add(*start, bytes);
+    device->publish_allocated();
     device->peak = std::max(device->peak, device->allocated.bytes());
     return cudaSuccess;
 }
@@ -242,6 +243,7 @@ EXPORT cudaError_t cudaFree(void* start) {
         return cudaSuccess;
     }
     size_t bytes = DeviceLock()->allocated.remove(start);
+    DeviceLock()->publish_allocated();
     return report(bytes > 0 && munmap(start, 2 * whole_pages(bytes)) == 0 ? cudaSuccess : cudaErrorInvalidValue);
 }
 

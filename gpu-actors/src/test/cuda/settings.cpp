@@ -2,6 +2,7 @@
 
 #include <cstdio>
 #include <cstdlib>
+#include <fstream>
 #include <map>
 #include <sstream>
 
@@ -91,6 +92,12 @@ std::vector<std::string> visible_devices() {
         names.push_back(name);
     }
     return names;
+}
+
+size_t foreign_bytes_on(const std::string& device, const Settings& settings) {
+    const char* folder = getenv("STAND_IN_FOLDER");
+    size_t mib = 0;
+    return folder != nullptr && std::ifstream(folder + ("/used-" + device)) >> mib ? mib * MIB : settings.foreign_bytes;
 }
 
 void stop_process(const std::string& reason) {

@@ -32,4 +32,7 @@ Settings read_settings();
 
 std::vector<std::string> visible_devices();
 
+// The memory that other programs hold on a device now. The file used-DEVICE overrides the settings.
+size_t foreign_bytes_on(const std::string& device, const Settings& settings);
+
 [[noreturn]] void stop_process(const std::string& reason);

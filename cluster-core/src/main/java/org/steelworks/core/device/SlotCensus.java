@@ -3,6 +3,7 @@ package org.steelworks.core.device;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -29,16 +30,19 @@ public final class SlotCensus<S extends Comparable<? super S>> {
 
     private final Map<S, DeviceRecord.Present> devices = new HashMap<>();
     private final Map<S, DeviceKind> kinds = new HashMap<>();
+    private final Map<S, List<BusyWorker>> busyBySlot = new HashMap<>();
     private long inspectedMs;
 
     private Map<DeviceKind, Map<S, Integer>> pools = Map.of();
     private Map<String, DeviceKind> kindsByWorker = Map.of();
     private Map<DeviceKind, Integer> counts = Map.of();
+    private Map<S, List<BusyWorker>> busy = Map.of();
     private boolean countDue;
 
     /**
      * @param inspect asks a slot for its device. The answer goes to {@link #onInspected}
-     * @param onCounted receives the number of slots in service of each kind, whenever it or a kind's slots change
+     * @param onCounted receives the number of slots in service of each kind, whenever it, a kind's slots or the busy
+     *     workers change
      */
     public SlotCensus(Consumer<S> inspect, Consumer<Map<DeviceKind, Integer>> onCounted) {
         this.inspect = inspect;
@@ -52,6 +56,7 @@ public final class SlotCensus<S extends Comparable<? super S>> {
         slots = all;
         devices.keySet().retainAll(all);
         kinds.keySet().retainAll(all);
+        busyBySlot.keySet().retainAll(all);
         inspect(slot -> !devices.containsKey(slot));
         countWhenKnown();
     }
@@ -68,6 +73,14 @@ public final class SlotCensus<S extends Comparable<? super S>> {
             if (!kind.equals(kinds.put(slot, kind))) {
                 countWhenKnown();
             }
+        }
+    }
+
+    /** Takes the jobs for which a slot is busy. */
+    public void onBusy(S slot, List<BusyWorker> jobs) {
+        if (slots.contains(slot) && !jobs.equals(busyBySlot.getOrDefault(slot, List.of()))) {
+            busyBySlot.compute(slot, (key, old) -> jobs.isEmpty() ? null : jobs);
+            countWhenKnown();
         }
     }
 
@@ -111,7 +124,10 @@ public final class SlotCensus<S extends Comparable<? super S>> {
             nextCounts.merge(kind, inService.contains(slot) ? 1 : 0, Integer::sum);
             kindsByWorker.put(device.worker(), kind);
         });
-        if (!nextPools.equals(pools) || !nextCounts.equals(counts)) {
+        Map<S, List<BusyWorker>> nextBusy = new HashMap<>(busyBySlot);
+        nextBusy.keySet().retainAll(inService);
+        if (!nextPools.equals(pools) || !nextCounts.equals(counts) || !nextBusy.equals(busy)) {
+            busy = nextBusy;
             pools = nextPools;
             counts = nextCounts;
             onCounted.accept(counts);
@@ -126,9 +142,20 @@ public final class SlotCensus<S extends Comparable<? super S>> {
         return pools.getOrDefault(pool, Map.of());
     }
 
+    /** The slots in service that are busy for some job. */
+    public Map<S, List<BusyWorker>> busy() {
+        return Collections.unmodifiableMap(busy);
+    }
+
     /** Null if the worker's slot has not reported its kind. */
     public @Nullable DeviceKind kindOf(String worker) {
         return kindsByWorker.get(worker);
+    }
+
+    /** Empty if the slot has not reported its device. */
+    public String workerOf(S slot) {
+        DeviceRecord.Present device = devices.get(slot);
+        return device == null ? "" : device.worker();
     }
 
     /** A view of what the slots last said about their devices. */

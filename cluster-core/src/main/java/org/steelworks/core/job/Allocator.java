@@ -10,14 +10,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.device.BusyWorker;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.SlotCensus;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.id.RunId;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.schedule.BusyRule;
 import org.steelworks.core.schedule.Capacity;
 import org.steelworks.core.schedule.Demand;
 import org.steelworks.core.schedule.DeviceModel;
@@ -43,6 +46,8 @@ final class Allocator {
     private final boolean joinable;
     private final Map<JobId, Known> known = new HashMap<>();
     private Capacity capacity;
+    private List<BusyWorker> busyWorkers = List.of();
+    private BusyRule busy;
     private long countedMs;
     private boolean waitsForTime;
 
@@ -61,6 +66,7 @@ final class Allocator {
         this.watch = watch;
         this.clock = clock;
         this.capacity = new Capacity(Map.of(), settings.maxRunning());
+        this.busy = new BusyRule(capacity, busyWorkers);
         this.countedMs = clock.millis();
     }
 
@@ -70,6 +76,10 @@ final class Allocator {
             capacity = next;
             countedMs = clock.millis();
         }
+        busyWorkers.forEach(worker -> watch.changed(worker.job()));
+        busyWorkers = devices.busy().values().stream().flatMap(List::stream).toList();
+        busyWorkers.forEach(worker -> watch.changed(worker.job()));
+        busy = new BusyRule(capacity, busyWorkers);
     }
 
     /** Whether a later decision may differ although nothing else changes. */
@@ -91,13 +101,13 @@ final class Allocator {
                 .map(job -> demand(table, job))
                 .toList();
         List<Demand> running = jobs.stream().filter(job -> job.run() != null).toList();
-        waitsForTime = false;
+        waitsForTime = forgetEndedJobs(table);
         List<JobEvent> kindChange = changeKind(table, running);
         if (!kindChange.isEmpty()) {
             return kindChange;
         }
         announceGrants(table, running, demand -> true);
-        Grants grants = settings.policy().decide(jobs, capacity);
+        Grants grants = settings.policy().decide(busy.confine(jobs), busy.capacity());
         boolean settling = !isSettled() && DeviceRule.hasLostWorkers(running, capacity);
         if (settling) {
             grants.resized().clear();
@@ -130,7 +140,8 @@ final class Allocator {
     }
 
     private void announceGrants(JobTable table, List<Demand> running, Predicate<Demand> mayAnnounce) {
-        Map<JobId, Map<DeviceKind, Integer>> limits = DeviceRule.limits(running, capacity, this::membersIn);
+        Map<JobId, Map<DeviceKind, Integer>> limits =
+                DeviceRule.limits(busy.confine(running), busy.capacity(), this::membersIn);
         for (Demand demand : running) {
             Job job = table.find(demand.job());
             RunSlot slot = runs.find(job.id());
@@ -142,13 +153,41 @@ final class Allocator {
             }
             DeviceKind own = table.ownKind(job.id());
             slot.confine(new RunCommand.Slots(
-                    limits.get(job.id()).entrySet().stream()
-                            .map(limit -> new RunCommand.Pool(
-                                    limit.getKey(), devices.slotsOf(limit.getKey()), limit.getValue()))
-                            .toList(),
+                    pools(demand, limits.get(job.id())),
                     own != null && own.excludes(demand.kind()),
                     kindRule(table, job).hasAlternativeTo(demand.kind())));
         }
+    }
+
+    /** A run also learns of the slots that are busy for it, so that it does not fail if all others refuse it. */
+    private List<RunCommand.Pool> pools(Demand job, Map<DeviceKind, Integer> limits) {
+        return busy.capacity().pools().keySet().stream()
+                .filter(job.kind()::includes)
+                .map(pool ->
+                        new RunCommand.Pool(BusyRule.withoutMarks(pool), slotsOf(pool), limits.getOrDefault(pool, 0)))
+                .toList();
+    }
+
+    private Map<ActorRef<SlotProtocol.ToSlot>, Integer> slotsOf(DeviceKind pool) {
+        DeviceKind kind = BusyRule.withoutMarks(pool);
+        if (busyWorkers.isEmpty()) {
+            return devices.slotsOf(kind);
+        }
+        Map<ActorRef<SlotProtocol.ToSlot>, Integer> slots = new HashMap<>(devices.slotsOf(kind));
+        slots.keySet()
+                .removeIf(slot -> !busy.poolOf(devices.workerOf(slot), kind).equals(pool));
+        return slots;
+    }
+
+    /** Tells the slots of the ended jobs for which they are busy, and returns whether there are any. */
+    private boolean forgetEndedJobs(JobTable table) {
+        Predicate<BusyWorker> ended = worker -> table.find(worker.job()) == null
+                || table.find(worker.job()).state().ended();
+        devices.busy().forEach((slot, jobs) -> jobs.stream()
+                .filter(ended)
+                .forEach(worker ->
+                        slot.tell(new SlotProtocol.Forget(new RunId(worker.job().value())))));
+        return busyWorkers.stream().anyMatch(ended);
     }
 
     private int membersIn(JobId job, DeviceKind pool) {
@@ -156,8 +195,10 @@ final class Allocator {
         return slot == null || slot.group() == null
                 ? 0
                 : (int) slot.group().members().stream()
-                        .map(devices::kindOf)
-                        .filter(pool::equals)
+                        .filter(worker -> {
+                            DeviceKind kind = devices.kindOf(worker);
+                            return kind != null && busy.poolOf(worker, kind).equals(pool);
+                        })
                         .count();
     }
 
@@ -180,8 +221,9 @@ final class Allocator {
         List<JobEvent> events = new ArrayList<>();
         for (Grants.Start start : grants.starts()) {
             String id = start.job().value();
-            if (!start.kind().equals(table.chosenKind(start.job(), DeviceKind.ANY))) {
-                events.add(new JobEvent.KindChosen(fence, now, id, start.kind()));
+            DeviceKind kind = BusyRule.withoutMarks(start.kind());
+            if (!kind.equals(table.chosenKind(start.job(), DeviceKind.ANY))) {
+                events.add(new JobEvent.KindChosen(fence, now, id, kind));
             }
             events.add(new JobEvent.Launched(
                     fence, now, id, table.find(start.job()).attempt() + 1, start.workers()));
@@ -304,8 +346,24 @@ final class Allocator {
         return need.movesByItself() || !joinable ? KindRule.Move.IF_GONE : KindRule.Move.NEVER;
     }
 
-    /** See {@link KindRule#shortage}. */
+    /** Says that the cluster lacks a job's kind of device, or that other programs have the memory of its GPUs. */
     Reason shortage(JobTable table, Job job) {
+        Reason kinds = kindShortage(table, job);
+        return kinds.isEmpty() && waitsForMemory(table, job) ? busy.waitReason(job.id()) : kinds;
+    }
+
+    private boolean waitsForMemory(JobTable table, Job job) {
+        if (!busy.affects(job.id()) || job.state().ended() || job.state() == JobState.STOPPING) {
+            return false;
+        }
+        RunSlot slot = runs.find(job.id());
+        KindRule rule = kindRule(table, job);
+        return busy.withRoom(job.id(), rule.options(), rule.job().needed()).isEmpty()
+                || (slot != null && slot.waitReason().is(ReasonCode.WAITS_FOR_WORKERS));
+    }
+
+    /** See {@link KindRule#shortage}. */
+    private Reason kindShortage(JobTable table, Job job) {
         return job.state().ended() || job.state() == JobState.STOPPING
                 ? Reason.NONE
                 : kindRule(table, job).shortage();
@@ -314,7 +372,7 @@ final class Allocator {
     boolean waitsForOwnKind(JobTable table, Job job) {
         return job.isTraining()
                 && table.ownKind(job.id()) != null
-                && !shortage(table, job).isEmpty();
+                && !kindShortage(table, job).isEmpty();
     }
 
     /** Returns the events that give one run another kind, if its own fingerprint or the cluster demands that. */
@@ -351,7 +409,9 @@ final class Allocator {
     private DeviceKind nextKind(JobTable table, Demand job, List<Demand> running) {
         KindRule rule = kindRule(table, table.find(job.job()));
         DeviceKind own = table.ownKind(job.job());
-        List<DeviceKind> options = rule.options();
+        List<DeviceKind> withRoom =
+                busy.withRoom(job.job(), rule.options(), rule.job().needed());
+        List<DeviceKind> options = withRoom.isEmpty() ? rule.options() : withRoom;
         DeviceKind best =
                 options.contains(job.kind()) ? job.kind() : DeviceRule.freest(job.on(options), running, capacity);
         if (capacity.workers(best) < rule.job().needed()) {
@@ -368,7 +428,7 @@ final class Allocator {
         List<JobEvent> failures = new ArrayList<>();
         for (Demand demand : jobs) {
             Job job = table.find(demand.job());
-            Reason shortage = shortage(table, job);
+            Reason shortage = kindShortage(table, job);
             if (!shortage.isEmpty()) {
                 reasons.put(job.id(), shortage);
             } else if (demand.run() == null) {

@@ -6,10 +6,12 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.steelworks.core.device.BusyWorker;
 import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.device.Observation;
 import org.steelworks.core.device.ObservationQueue;
 import org.steelworks.core.device.SlotCensus;
+import org.steelworks.core.id.JobId;
 import org.steelworks.core.protocol.SlotProtocol;
 
 /**
@@ -80,6 +82,15 @@ final class DeviceKeeper {
 
     void onInspected(SlotProtocol.Inspected answer) {
         census.onInspected(answer.slot(), answer.device(), answer.kind());
+        census.onBusy(
+                answer.slot(),
+                answer.busyFor().stream()
+                        .map(busy -> new BusyWorker(
+                                answer.device().worker(),
+                                answer.kind(),
+                                new JobId(busy.run().value()),
+                                busy.reason()))
+                        .toList());
         observations.add(new Observation.Reported(
                 answer.device(), (expected, next) -> answer.slot().tell(new SlotProtocol.Exclude(expected, next))));
     }

@@ -197,6 +197,8 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 WorkerProtocol.RepliesUnusable.class,
                 WorkerProtocol.Awaiting.class,
                 BlockSpec.SharedKeys.class,
-                BlockSpec.LayerInputs.class);
+                BlockSpec.LayerInputs.class,
+                SlotProtocol.Forget.class,
+                SlotProtocol.BusyFor.class);
     }
 }

@@ -1,5 +1,6 @@
 package org.steelworks.core.protocol;
 
+import java.util.List;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 import org.steelworks.core.device.DeviceKind;
@@ -53,7 +54,7 @@ public final class SlotProtocol {
     /** Releases the slot from the run. */
     public record Release(RunId run, String reason) implements ToSlot {}
 
-    /** The scheduler asks for a slot's device. The slot answers now, and after each change of its exclusion or kind. */
+    /** The scheduler asks for a slot's device. The slot answers now, and whenever its answer changes. */
     public record Inspect(ActorRef<Inspected> replyTo) implements ToSlot {}
 
     /**
@@ -63,9 +64,20 @@ public final class SlotProtocol {
      */
     public record Exclude(Exclusion expected, Exclusion next) implements ToSlot {}
 
+    /** The scheduler says that a job has ended, so the slot is no longer busy for it. */
+    public record Forget(RunId run) implements ToSlot {}
+
+    /** A job for which other programs leave too little of the GPU's memory. */
+    public record BusyFor(RunId run, Reason reason) {}
+
     /** The answer to {@link Inspect}. */
-    public record Inspected(ActorRef<ToSlot> slot, DeviceRecord.Present device, DeviceKind kind)
-            implements WireMessage {}
+    public record Inspected(ActorRef<ToSlot> slot, DeviceRecord.Present device, DeviceKind kind, List<BusyFor> busyFor)
+            implements WireMessage {
+        /** Creates the answer of a slot that is busy for no job. */
+        public Inspected(ActorRef<ToSlot> slot, DeviceRecord.Present device, DeviceKind kind) {
+            this(slot, device, kind, List.of());
+        }
+    }
 
     /** A message from a slot. */
     public sealed interface FromSlot extends WireMessage {}
@@ -83,7 +95,7 @@ public final class SlotProtocol {
         }
     }
 
-    /** The claim failed because the slot is assigned to another run. */
+    /** The slot is assigned to another run. If it names the claiming run, its GPU lacks the free memory for that run. */
     public record Busy(WorkerId worker, ActorRef<ToSlot> slot, RunId run) implements FromSlot {}
 
     /**

@@ -17,11 +17,13 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.BehaviorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.steelworks.core.device.BusyWorker;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceRecord;
 import org.steelworks.core.device.SlotCensus;
@@ -77,6 +79,7 @@ final class AllocatorFixture {
     ActiveRuns runs;
     long nowMs = 1_000_000;
 
+    private final List<TestInbox<SlotProtocol.ToSlot>> inboxes = new ArrayList<>();
     private final JobWatch watch = new JobWatch();
     private final List<ActorRef<SlotProtocol.ToSlot>> slots = new ArrayList<>();
     private final SlotCensus<ActorRef<SlotProtocol.ToSlot>> census = new SlotCensus<>(slot -> {}, this::onCounted);
@@ -110,8 +113,8 @@ final class AllocatorFixture {
     /** Replaces the cluster's slots. Their workers are named {@code node/w0}, {@code node/w1} and so on. */
     void setSlots(DeviceKind... kinds) {
         while (slots.size() < kinds.length) {
-            slots.add(
-                    TestInbox.<SlotProtocol.ToSlot>create("slot" + slots.size()).getRef());
+            inboxes.add(TestInbox.create("slot" + slots.size()));
+            slots.add(inboxes.get(slots.size()).getRef());
         }
         Set<ActorRef<SlotProtocol.ToSlot>> present = Set.copyOf(slots.subList(0, kinds.length));
         census.onInService(present);
@@ -119,6 +122,21 @@ final class AllocatorFixture {
         for (int i = 0; i < kinds.length; i++) {
             census.onInspected(slots.get(i), new DeviceRecord.Present(worker(i), "", null), kinds[i]);
         }
+    }
+
+    /** Lets a slot report the jobs for which its GPU lacks the memory. */
+    void setBusy(int slot, JobId... jobs) {
+        census.onBusy(
+                slots.get(slot),
+                Stream.of(jobs)
+                        .map(job ->
+                                new BusyWorker(worker(slot), census.kindOf(worker(slot)), job, Reason.plain("full")))
+                        .toList());
+    }
+
+    /** Returns the messages that a slot has received since the last call. */
+    List<SlotProtocol.ToSlot> messagesTo(int slot) {
+        return inboxes.get(slot).getAllReceived();
     }
 
     void setCpus(int count) {

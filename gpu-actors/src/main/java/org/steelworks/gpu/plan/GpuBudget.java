@@ -27,6 +27,13 @@ public record GpuBudget(int capability, long totalBytes, long freeBytes) {
     /** The variable that tells a worker how many of its node's workers use its GPU. */
     public static final String WORKERS_VARIABLE = "STEEL_WORKERS_PER_GPU";
 
+    private static final String STOP_ADVICE = "stop the other programs on the GPU (nvidia-smi lists them)";
+
+    /** Whether the message of a failure says that the work would fit if the GPU were idle. */
+    public static boolean blamesOtherPrograms(String message) {
+        return message.contains(STOP_ADVICE);
+    }
+
     /** An idle GPU of the given size, assumed to support bf16. */
     public static GpuBudget ofSize(long bytes) {
         return new GpuBudget(MIN_BF16_CAPABILITY, bytes, bytes);
@@ -66,9 +73,7 @@ public record GpuBudget(int capability, long totalBytes, long freeBytes) {
         String available = freeBytes < totalBytes
                 ? formatSize(freeBytes) + " free of " + formatSize(totalBytes)
                 : formatSize(totalBytes);
-        String stopAdvice = freeBytes < totalBytes && needed <= idle().usableBytes()
-                ? "stop the other programs on the GPU (nvidia-smi lists them), or "
-                : "";
+        String stopAdvice = freeBytes < totalBytes && needed <= idle().usableBytes() ? STOP_ADVICE + ", or " : "";
         String fallbackAdvice = "use a smaller model or a larger GPU" + (hasBf16() ? "" : " (this one has no bf16)");
         return formatSize(needed) + " of GPU memory, the GPU has " + available + ": " + stopAdvice
                 + (suggestion == null ? fallbackAdvice : suggestion);

@@ -4,6 +4,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.steelworks.gpu.plan.GpuBudget;
 
 /**
  * An error that a GPU reported, as opposed to a wrong argument.
@@ -32,6 +33,14 @@ public record DeviceFault(String text) {
             }
         }
         return Optional.empty();
+    }
+
+    /** Whether another process's message about its failure says that more free GPU memory might have prevented it. */
+    public static boolean isMemoryShortage(String message) {
+        Matcher matcher = MESSAGE.matcher(message);
+        return matcher.find()
+                ? new DeviceFault(matcher.group(1)).outOfMemory()
+                : GpuBudget.blamesOtherPrograms(message);
     }
 
     /** Completes {@link #fatal} if the failure has made CUDA unusable. */

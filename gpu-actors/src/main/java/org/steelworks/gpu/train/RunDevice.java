@@ -153,20 +153,19 @@ public final class RunDevice implements AutoCloseable {
         }
     }
 
-    private static void requireGpuMemory(RunSetup setup) {
+    /** The GPU memory that a worker of the run needs. Does not load libtorch. */
+    public static TrainingFit gpuFit(RunSetup setup) {
         int chunkRows =
                 SteelDecoder.headChunkRows(setup.model().vocabSize(), TrainSpec.Device.CUDA, setup.arithmetic());
-        new TrainingFit(
-                        ParameterTable.of(setup.model()),
-                        setup.train(),
-                        setup.sequenceLength(),
-                        setup.objective(),
-                        chunkRows)
-                .rejectionReason(GpuProbe.require(), 0)
-                .ifPresent(reason -> {
-                    throw new DeviceMissingException(reason
-                            + ". A run that has steps can only raise train.recompute_layers, by a resume or a fork");
-                });
+        return new TrainingFit(
+                ParameterTable.of(setup.model()), setup.train(), setup.sequenceLength(), setup.objective(), chunkRows);
+    }
+
+    private static void requireGpuMemory(RunSetup setup) {
+        gpuFit(setup).rejectionReason(GpuProbe.require(), 0).ifPresent(reason -> {
+            throw new DeviceMissingException(
+                    reason + ". A run that has steps can only raise train.recompute_layers, by a resume or a fork");
+        });
     }
 
     /**

@@ -29,7 +29,7 @@ class GpuBudgetTest {
             .feedForward(FeedForwardSpec.swiGlu(14_336))
             .build();
 
-    private static TrainingFit trainingFit(int length, ObjectiveSpec objective) {
+    static TrainingFit trainingFit(int length, ObjectiveSpec objective) {
         return new TrainingFit(
                 ParameterTable.of(MODEL),
                 MemoryPlanTest.trainSpec(BF16_MIXED, 0, TrainSpec.Device.CUDA),

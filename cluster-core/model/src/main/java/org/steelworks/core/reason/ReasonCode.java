@@ -27,6 +27,7 @@ public enum ReasonCode {
     TOKEN_LIMIT("the job waits for another run of the token '{0}', which may have {1:worker} at once"),
     QUEUED_AFTER("the job is queued after job {0} (priority {1})"),
     WAITS_FOR_GRANT("the job waits for a GPU, because other jobs need all of them"),
+    WAITS_FOR_GPU_MEMORY("the job waits for the GPU memory of {0:busy worker}, and continues by itself. {1}"),
     TOO_FEW_GPUS(
             "the job needs {0:worker} with a GPU, the cluster has {1}: start more, or stop it and submit it with another train.device or cluster.workers.min"),
     NO_SUCH_MODEL(
@@ -130,6 +131,7 @@ public enum ReasonCode {
     GPU_ERROR("GPU {0} failed: {1}"),
     GPU_RETIRED("{0}. This has happened {1} times, so the GPU is retired: check it with nvidia-smi and"
             + " steel doctor --gpu, then restart the worker"),
+    GPU_BUSY("other programs use {0} of the GPU's {1}, and job {2} needs {3} free"),
     GPU_TOO_SMALL("{0}. Its memory has run out {1} times in this run: stop other programs on that GPU, or"
             + " resume with a higher train.recompute_layers. On a cluster, set that key with steel fork. A lower"
             + " train.micro_batch needs a new run"),

@@ -125,6 +125,9 @@ public final class ClusterTable {
             if (worker.has("exclusion")) {
                 out.println(text(worker, "id") + " is excluded: " + text(worker.path("exclusion"), "reason"));
             }
+            if (worker.has("busy")) {
+                out.println(text(worker, "id") + " is busy: " + text(worker, "busy"));
+            }
         }
         out.println();
         ClusterTable jobs =

@@ -6,6 +6,7 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -19,10 +20,14 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.Futures;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.gpu.plan.GpuRoomRule;
+import org.steelworks.gpu.tensor.DeviceFault;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Ended;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Order;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Why;
 import org.steelworks.ops.platform.health.ExclusionMark;
+import org.steelworks.ops.platform.machine.GpuRoomProbe;
 import org.steelworks.ops.transfer.copy.RunCopies;
 
 /**
@@ -34,6 +39,14 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
 
     /** An event on the node's event stream that reports whether a worker slot is in use by a training run. */
     public record SlotUse(int slot, boolean trains) implements Command {}
+
+    /** An event that names the jobs for which other programs leave too little of a slot's GPU memory. */
+    public record SlotBusy(int slot, Set<String> jobs) implements Command {}
+
+    /** An event that tells a slot that a job's process has found too little free memory on its GPU. */
+    public record MemoryShortage(int slot, RunId job, long neededBytes, Reason reason) {}
+
+    private record RoomMeasured(Exited exited, Optional<GpuRoomRule> room) implements Command {}
 
     private record Request(Order order) implements Command {}
 
@@ -72,6 +85,9 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     }
 
     private final int maxProcesses;
+    private final boolean waitsForGpuMemory;
+    private final Map<Integer, GpuRoomProbe> probes = new HashMap<>();
+    private final Map<Integer, Set<String>> busyFor = new HashMap<>();
     private final Path log;
     private final RunCopies copies;
     /** For each slot, the run whose model was copied to this node for it. */
@@ -89,14 +105,17 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
      *
      * @param maxProcesses the maximum number of concurrent processes
      * @param node the node's data folder
+     * @param waitsForGpuMemory whether a job waits if other programs have the GPU memory that it needs, instead of failing
      */
-    public static Behavior<Command> create(int maxProcesses, Path node) {
-        return Behaviors.setup(context -> new EvalHost(context, maxProcesses, node));
+    public static Behavior<Command> create(int maxProcesses, Path node, boolean waitsForGpuMemory) {
+        return Behaviors.setup(context -> new EvalHost(context, maxProcesses, node, waitsForGpuMemory));
     }
 
-    private EvalHost(ActorContext<Command> context, int maxProcesses, Path node) throws IOException {
+    private EvalHost(ActorContext<Command> context, int maxProcesses, Path node, boolean waitsForGpuMemory)
+            throws IOException {
         super(context);
         this.nodeDir = node;
+        this.waitsForGpuMemory = waitsForGpuMemory;
         this.copies = new RunCopies(context.getSystem(), node.resolve("reference-copies"), false);
         this.maxProcesses = maxProcesses;
         this.log = node.resolve("logs").resolve("evaluation.log");
@@ -104,6 +123,10 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
                 .eventStream()
                 .tell(new EventStream.Subscribe<>(
                         SlotUse.class, context.getSelf().narrow()));
+        context.getSystem()
+                .eventStream()
+                .tell(new EventStream.Subscribe<>(
+                        SlotBusy.class, context.getSelf().narrow()));
         context.getSystem()
                 .receptionist()
                 .tell(Receptionist.register(EvalProtocol.KEY, context.messageAdapter(Order.class, Request::new)));
@@ -116,7 +139,9 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
                 .onMessage(OutputLine.class, this::onOutputLine)
                 .onMessage(ModelCopied.class, this::onModelCopied)
                 .onMessage(SlotUse.class, this::onSlotUse)
+                .onMessage(SlotBusy.class, this::onSlotBusy)
                 .onMessage(Exited.class, this::onExited)
+                .onMessage(RoomMeasured.class, this::onRoomMeasured)
                 .onMessage(RequesterTerminated.class, this::onRequesterTerminated)
                 .onSignal(PostStop.class, this::onPostStop)
                 .build();
@@ -132,6 +157,11 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
                 state.requester.tell(state.exitReport);
             }
         });
+        return this;
+    }
+
+    private Behavior<Command> onSlotBusy(SlotBusy busy) {
+        busyFor.put(busy.slot(), busy.jobs());
         return this;
     }
 
@@ -179,6 +209,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
                 || (slot < maxProcesses
                         && !assignment.slots().isEmpty()
                         && !assignment.slots().contains(slot))
+                || busyFor.getOrDefault(slot, Set.of()).contains(ProcessPool.jobOf(name))
                 || new ExclusionMark(nodeDir, slot).isSet()) {
             slot = occupiedSlots.nextClearBit(slot + 1);
         }
@@ -277,6 +308,38 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     }
 
     private Behavior<Command> onExited(Exited exited) {
+        ProcessState state = processes.get(exited.process());
+        if (!waitsForGpuMemory || state == null || !DeviceFault.isMemoryShortage(state.failure)) {
+            return reportExit(exited);
+        }
+        getContext()
+                .pipeToSelf(
+                        probes.computeIfAbsent(exited.slot(), GpuRoomProbe::new).measure(),
+                        (room, failure) -> new RoomMeasured(exited, room));
+        return this;
+    }
+
+    /** A process that lacked memory because of other programs has found its slot busy, and has not failed. */
+    private Behavior<Command> onRoomMeasured(RoomMeasured measured) {
+        Exited exited = measured.exited();
+        ProcessState state = processes.get(exited.process());
+        RunId job = new RunId(ProcessPool.jobOf(exited.process()));
+        measured.room().ifPresent(room -> {
+            Reason busy = room.busyReason(job.value(), room.needAfterShortage());
+            if (!busy.isEmpty() && state != null && state.exitReport == null) {
+                getContext()
+                        .getSystem()
+                        .eventStream()
+                        .tell(new EventStream.Publish<>(
+                                new MemoryShortage(exited.slot(), job, room.needAfterShortage(), busy)));
+                state.exitReport = new Ended(exited.process(), Why.BUSY, busy.english());
+                state.requester.tell(state.exitReport);
+            }
+        });
+        return reportExit(exited);
+    }
+
+    private Behavior<Command> reportExit(Exited exited) {
         freeSlot(exited.slot());
         ProcessState state = processes.get(exited.process());
         if (state != null && state.exitReport == null) {

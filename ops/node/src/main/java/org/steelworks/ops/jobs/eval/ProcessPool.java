@@ -100,6 +100,11 @@ final class ProcessPool {
         this.listenerFactory = listenerFactory;
     }
 
+    /** Returns the job in a process's name, which continues with the fence, the pool's number and its own. */
+    static String jobOf(String process) {
+        return process.replaceFirst("(-\\d+){3}$", "");
+    }
+
     /** Confines the pool to the workers that the scheduler has granted, and returns the processes beyond them. */
     List<RemoteProcess> limitToGrant(int workers) {
         maxProcesses = workers;

@@ -92,7 +92,7 @@ record Sections(Html html, Words words) {
                 emptyText);
         for (WorkerView worker : workers) {
             Reason failure = worker.exclusion() == null
-                    ? worker.lastFailure()
+                    ? (worker.busy() == null ? worker.lastFailure() : worker.busy())
                     : DeviceAlerts.withoutDoubt(worker.exclusion().reason());
             table.row(
                     worker.id(),

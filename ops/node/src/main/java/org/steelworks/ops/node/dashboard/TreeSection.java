@@ -162,6 +162,9 @@ record TreeSection(Html html, Words words, ClusterSnapshot snapshot, PageRequest
                             DeviceAlerts.withoutDoubt(worker.exclusion().reason())))
                     .close("div");
         }
+        if (worker != null && worker.busy() != null) {
+            cell.open("div").raw(words.reason(worker.busy())).close("div");
+        }
         if (branch.isTroubled(snapshot.takenAtMs())
                 && branch.health().condition().compareTo(Condition.WORKING) <= 0) {
             cell.raw(words.eventBadge("recovered"));

@@ -135,6 +135,7 @@ record Words(Language language) {
             case LOST -> badge("bad", "✕", "worker.lost");
             case RESTARTING -> badge("busy", "↻", "worker.restarting");
             case STOPPED -> badge("bad", "■", "worker.stopped");
+            case BUSY -> badge("busy", "◑", "worker.busy");
             case DRAINED -> badge("calm", "⇣", "worker.drained");
             case EXCLUDED -> badge("bad", "⊘", "worker.excluded");
         };

@@ -80,7 +80,8 @@ public final class StatusJson {
             long generation,
             int restarts,
             String lastFailure,
-            @JsonInclude(JsonInclude.Include.NON_NULL) WorkerExclusion exclusion) {}
+            @JsonInclude(JsonInclude.Include.NON_NULL) WorkerExclusion exclusion,
+            @JsonInclude(JsonInclude.Include.NON_NULL) String busy) {}
 
     record WorkerExclusion(String reason, boolean automatic, String since) {
         static WorkerExclusion of(Exclusion exclusion) {
@@ -298,7 +299,8 @@ public final class StatusJson {
                 worker.generation(),
                 worker.restarts(),
                 Objects.toString(worker.lastFailure(), null),
-                WorkerExclusion.of(worker.exclusion()));
+                WorkerExclusion.of(worker.exclusion()),
+                Objects.toString(worker.busy(), null));
     }
 
     public static ObjectNode job(JobView job) {

@@ -57,6 +57,17 @@ final class GpuFaults {
         }
     }
 
+    /** Whether {@link #refusal} is about to refuse the run, because memory has run out too often. */
+    boolean refusesForMemory(RunId run) {
+        return run.equals(oomRun) && !oomRefusal.isEmpty();
+    }
+
+    /** Forgets that memory ran out, because other programs had it. */
+    void forgetMemoryFaults() {
+        oomCount = 0;
+        oomRefusal = Reason.NONE;
+    }
+
     /** Returns why the slot's process must take the stock kernels instead of choosing, or an empty reason. */
     Reason fallback(RunSetup setup) {
         return setup.run().equals(fusedCrashRun) && setup.train().kernels() == TrainSpec.Kernels.AUTO

@@ -345,7 +345,8 @@ final class SlotProcess {
             long generation,
             long step,
             TrainSpec.Device device,
-            Exclusion exclusion) {
+            Exclusion exclusion,
+            Reason busy) {
         return new SlotStatus(
                 worker,
                 isUp() ? whenUp : state,
@@ -360,6 +361,7 @@ final class SlotProcess {
                 generation,
                 step,
                 device,
-                exclusion);
+                exclusion,
+                busy);
     }
 }

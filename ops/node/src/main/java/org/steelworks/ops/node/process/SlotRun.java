@@ -15,6 +15,7 @@ import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.SlotClaim;
+import org.steelworks.gpu.tensor.DeviceFault;
 import org.steelworks.ops.node.process.WorkerActor.Command;
 import org.steelworks.ops.transfer.copy.RunCopies;
 
@@ -46,6 +47,7 @@ final class SlotRun {
     private final WorkerId worker;
     private final SlotProcess process;
     private final SlotClaim claim;
+    private final GpuGate gate;
     private final RunCopies copies;
     private final SlotTransfers transfers;
     private final Runnable onStatusChanged;
@@ -59,6 +61,12 @@ final class SlotRun {
 
     /** The newest plan, which the slot repeats for the coordinator, or null. */
     private SlotProtocol.Deliver plan;
+
+    /** Whether the process may open the run without another look at the GPU's memory. */
+    private boolean admitted;
+
+    /** Identifies the look at the GPU's memory that is in progress, or is null. */
+    private Object memoryCheck;
 
     private boolean enterRunAnswered;
     private long generation;
@@ -75,6 +83,7 @@ final class SlotRun {
             WorkerId worker,
             SlotProcess process,
             SlotClaim claim,
+            GpuGate gate,
             RunCopies copies,
             Runnable onStatusChanged) {
         this.context = context;
@@ -82,6 +91,7 @@ final class SlotRun {
         this.worker = worker;
         this.process = process;
         this.claim = claim;
+        this.gate = gate;
         this.copies = copies;
         this.onStatusChanged = onStatusChanged;
         this.transfers = new SlotTransfers(worker, copies);
@@ -98,17 +108,21 @@ final class SlotRun {
     /** Continues the run of the slot's previous actor. */
     void adopt(RetainedWorkers.RetainedWorker retained) {
         claim.resume(retained.setup(), retained.elsewhere());
+        admitted = claim.run() != null;
         if (claim.usesCopies()) {
             copies.retain(claim.run(), worker);
         }
     }
 
     void onProcessStarting() {
+        memoryCheck = null;
+        admitted = false;
         enterRunAnswered = false;
         generation = 0;
     }
 
     void onProcessEnded(WorkerProcess ended, int exitCode, Reason reason, boolean killed) {
+        memoryCheck = null;
         timers.cancel(ENTER_TIMER);
         timers.cancel(LIVENESS_TIMER);
         boolean oomKilled = !killed && ended.wasOomKilled(exitCode);
@@ -215,6 +229,9 @@ final class SlotRun {
     }
 
     private void onClaim(SlotProtocol.Claim request) {
+        if (!claim.serves(request.setup().run()) && gate.turnsAway(request)) {
+            return;
+        }
         SlotClaim.Decision decision = claim.decide(request, System.nanoTime());
         if (decision == SlotClaim.Decision.BUSY) {
             claim.refuse(request);
@@ -257,11 +274,56 @@ final class SlotRun {
         generation = 0;
         step = 0;
         plan = null;
+        admitted = false;
+        memoryCheck = null;
         claim.clear();
     }
 
     void enterRun() {
-        if (process.isUp() && claim.run() != null && !reportRefusal(gpuFaults.refusal(claim.setup()))) {
+        if (!process.isUp() || claim.run() == null) {
+            return;
+        }
+        if (admitted || !gate.appliesTo(claim.setup())) {
+            openRun();
+        } else {
+            unlessBusy(gpuFaults.refusesForMemory(claim.run()), this::openRun);
+        }
+    }
+
+    /**
+     * Leaves the run if other programs have the GPU memory that it needs, and otherwise proceeds.
+     *
+     * @param ranShort see {@link GpuGate#check}
+     */
+    private void unlessBusy(boolean ranShort, Runnable proceed) {
+        if (memoryCheck != null) {
+            return;
+        }
+        Object check = new Object();
+        memoryCheck = check;
+        gate.measure(room -> {
+            if (!check.equals(memoryCheck)) {
+                return;
+            }
+            memoryCheck = null;
+            if (!process.isUp() || claim.run() == null) {
+                return;
+            }
+            Reason busy = room.map(rule -> gate.check(claim.setup(), rule, ranShort, claim.coordinator()))
+                    .orElse(Reason.NONE);
+            if (busy.isEmpty()) {
+                proceed.run();
+            } else {
+                gpuFaults.forgetMemoryFaults();
+                leave(busy.english());
+                onStatusChanged.run();
+            }
+        });
+    }
+
+    private void openRun() {
+        admitted = true;
+        if (!reportRefusal(gpuFaults.refusal(claim.setup()))) {
             enterRunAnswered = false;
             lastOpenProgressNs = System.nanoTime();
             process.tell(new WorkerProtocol.EnterRun(setup(), process.member()));
@@ -324,6 +386,13 @@ final class SlotRun {
         } else if (message instanceof WorkerProtocol.Offered offered
                 && !fallback().isEmpty()) {
             claim.forwardToCoordinator(offered.withFallback(fallback()));
+        } else if (message instanceof WorkerProtocol.Refused refused
+                && claim.serves(refused.run())
+                && gate.appliesTo(claim.setup())) {
+            // Another program may have taken the memory while the process opened the run.
+            unlessBusy(
+                    DeviceFault.isMemoryShortage(refused.reason().english()),
+                    () -> claim.forwardToCoordinator(refused));
         } else {
             claim.forwardToCoordinator(message);
         }

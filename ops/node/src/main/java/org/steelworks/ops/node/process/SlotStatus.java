@@ -21,6 +21,7 @@ import org.steelworks.core.spec.TrainSpec;
  * @param step the last step that the coordinator reported as recorded
  * @param device the device of the current run, or the CPU if there is no run
  * @param exclusion why the worker is excluded, or null
+ * @param busy why the worker turns a job away until GPU memory is free, or null
  */
 public record SlotStatus(
         WorkerId worker,
@@ -36,7 +37,8 @@ public record SlotStatus(
         long generation,
         long step,
         TrainSpec.Device device,
-        Exclusion exclusion) {
+        Exclusion exclusion,
+        Reason busy) {
     /** Returns the status of a slot that cannot work, whatever its process does. */
     SlotStatus failed(Reason cause) {
         return new SlotStatus(
@@ -53,7 +55,8 @@ public record SlotStatus(
                 generation,
                 step,
                 device,
-                exclusion);
+                exclusion,
+                busy);
     }
 
     public enum State {
@@ -70,6 +73,8 @@ public record SlotStatus(
         /** Up, but its node is drained: it serves no run. */
         DRAINED,
         /** Up, but excluded from all runs. */
-        EXCLUDED
+        EXCLUDED,
+        /** Up and not in a run, but other programs have the GPU memory that a job needs. */
+        BUSY
     }
 }

@@ -10,6 +10,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.PreRestart;
+import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -25,6 +26,7 @@ import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.SlotClaim;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.ops.jobs.eval.EvalHost;
 import org.steelworks.ops.platform.health.ExclusionMark;
 import org.steelworks.ops.transfer.copy.RunCopies;
 
@@ -47,6 +49,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                     DrainAgain,
                     ToSlot,
                     FromProcess,
+                    EvaluationShort,
+                    GpuGate.Poll,
+                    GpuGate.Measured,
                     DriverProbe.Answered,
                     DriverProbe.Failed,
                     DriverProbe.Overdue,
@@ -75,6 +80,8 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
 
     private record FromProcess(WorkerProtocol.FromWorker message) implements Command {}
 
+    private record EvaluationShort(EvalHost.MemoryShortage shortage) implements Command {}
+
     private record DrainAgain() implements Command {}
 
     /** Receives the slot's status. */
@@ -91,6 +98,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private final SlotListings listings;
     private final SlotClaim claim;
     private final SlotProcess process;
+    private final GpuGate gate;
     private final SlotRun run;
     private final ExclusionMark exclusionMark;
     private final DriverProbe driver;
@@ -159,7 +167,13 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         this.claim = new SlotClaim(worker, () -> gpu, () -> sharedGpu, this.slot, settings.runsMayMove());
         this.process = new SlotProcess(
                 context, timers, worker, settings, streams, inbox, schedule, clock, new ProcessEvents());
-        this.run = new SlotRun(context, timers, worker, process, claim, copies, this::report);
+        this.gate = new GpuGate(context, timers, worker, this.slot, settings.waitsForGpuMemory(), this::onBusyChanged);
+        this.run = new SlotRun(context, timers, worker, process, claim, gate, copies, this::report);
+        context.getSystem()
+                .eventStream()
+                .tell(new EventStream.Subscribe<>(
+                        EvalHost.MemoryShortage.class,
+                        context.messageAdapter(EvalHost.MemoryShortage.class, EvaluationShort::new)));
         driver.ask();
         RetainedWorkers.RetainedWorker keptProcess = retainedWorkers.take(slot);
         if (keptProcess == null) {
@@ -190,6 +204,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 .onMessage(SlotRun.Fetched.class, fetched -> handle(() -> run.onFetched(fetched)))
                 .onMessage(SlotRun.Sent.class, sent -> handle(() -> run.onSent(sent)))
                 .onMessage(SlotRun.CoordinatorGone.class, gone -> handle(() -> run.onCoordinatorGone(gone)))
+                .onMessage(GpuGate.Poll.class, poll -> handle(gate::onPoll))
+                .onMessage(GpuGate.Measured.class, measured -> handle(() -> gate.onMeasured(measured)))
+                .onMessage(EvaluationShort.class, report -> handle(() -> gate.onShortage(report.shortage())))
                 .onMessage(Kill.class, kill -> handle(() -> process.kill(kill.reason())))
                 .onMessage(Restart.class, restart -> handle(this::onRestart))
                 .onMessage(DriverProbe.Answered.class, answer -> handle(() -> onDriverAnswered(answer)))
@@ -213,6 +230,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private void onToSlot(SlotProtocol.ToSlot message) {
         if (message instanceof SlotProtocol.Exclude recorded) {
             onExclusionRecorded(recorded);
+            return;
+        } else if (message instanceof SlotProtocol.Forget forget) {
+            gate.forget(forget.run());
             return;
         } else if (message instanceof SlotProtocol.Inspect inspect) {
             inspector = inspect.replyTo();
@@ -339,8 +359,13 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private void reportDevice() {
         if (inspector != null && kind != null) {
             inspector.tell(new SlotProtocol.Inspected(
-                    slot, new DeviceRecord.Present(worker.toString(), gpu, exclusion), kind));
+                    slot, new DeviceRecord.Present(worker.toString(), gpu, exclusion), kind, gate.busyFor()));
         }
+    }
+
+    private void onBusyChanged() {
+        reportDevice();
+        report();
     }
 
     private void setExclusion(Exclusion next) {
@@ -382,7 +407,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         boolean inRun = claim.run() != null;
         SlotStatus.State idleState = drained
                 ? SlotStatus.State.DRAINED
-                : exclusion != null ? SlotStatus.State.EXCLUDED : SlotStatus.State.IDLE;
+                : exclusion != null
+                        ? SlotStatus.State.EXCLUDED
+                        : gate.reason() != null ? SlotStatus.State.BUSY : SlotStatus.State.IDLE;
         SlotStatus status = process.status(
                 inRun ? SlotStatus.State.IN_RUN : idleState,
                 inRun ? claim.run().toString() : "",
@@ -392,7 +419,8 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                         .map(RunSetup::train)
                         .map(TrainSpec::device)
                         .orElse(TrainSpec.Device.CPU),
-                exclusion);
+                exclusion,
+                gate.reason());
         listener.changed(driver.problem().isEmpty() ? status : status.failed(driver.problem()));
     }
 

@@ -12,6 +12,8 @@ import java.util.List;
  * @param machine the name of the media driver in endpoints
  * @param udpHosts each slot's {@code host:port} for traffic from other machines, or an empty string for none
  * @param runsMayMove whether a run may move from this node to one that does not share its folders
+ * @param waitsForGpuMemory whether a job waits while other programs have the GPU memory that it needs. On the node of a
+ *     single command, the job tries at once
  * @param threads the number of compute threads per worker
  * @param heapMb the maximum Java heap of a worker
  * @param directMb the maximum direct memory of a worker, which holds all model state and frames
@@ -25,6 +27,7 @@ public record WorkerSettings(
         String machine,
         List<String> udpHosts,
         boolean runsMayMove,
+        boolean waitsForGpuMemory,
         int threads,
         int heapMb,
         long directMb,

@@ -8,7 +8,7 @@ public enum Condition implements Keyed {
     IDLE,
     WORKING,
     STARTING,
-    /** One message takes over a second. */
+    /** One message takes over a second, or other programs have the memory of a worker's GPU. */
     BUSY,
     /** Its mailbox is long. */
     BEHIND,

@@ -45,6 +45,7 @@ public final class HealthRule {
             case IDLE, DRAINED -> Condition.IDLE;
             case RUNNING -> Condition.WORKING;
             case STARTING, CATCHING_UP -> Condition.STARTING;
+            case BUSY -> Condition.BUSY;
             case EXCLUDED -> Condition.EXCLUDED;
             case RESTARTING -> Condition.RESTARTING;
             case STOPPED -> Condition.FAILED;

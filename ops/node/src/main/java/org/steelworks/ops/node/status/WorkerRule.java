@@ -50,6 +50,7 @@ final class WorkerRule {
                 worker.lastFailure(),
                 worker.changedMs(),
                 worker.progressMs(),
-                worker.exclusion());
+                worker.exclusion(),
+                worker.busy());
     }
 }

@@ -20,6 +20,7 @@ import org.steelworks.ops.platform.health.StatusMessage;
  * @param changedMs the time of the last state change, in epoch milliseconds
  * @param progressMs the time of the last progress in epoch milliseconds, or 0 before the first
  * @param exclusion why it is excluded from all runs, or null
+ * @param busy why it turns a job away until GPU memory is free, or null
  */
 public record WorkerView(
         String id,
@@ -34,8 +35,41 @@ public record WorkerView(
         Reason lastFailure,
         long changedMs,
         long progressMs,
-        Exclusion exclusion)
+        Exclusion exclusion,
+        Reason busy)
         implements StatusMessage {
+
+    /** Creates the status of a worker that turns no job away. */
+    public WorkerView(
+            String id,
+            String node,
+            long pid,
+            String device,
+            String job,
+            State state,
+            long step,
+            long generation,
+            int restarts,
+            Reason lastFailure,
+            long changedMs,
+            long progressMs,
+            Exclusion exclusion) {
+        this(
+                id,
+                node,
+                pid,
+                device,
+                job,
+                state,
+                step,
+                generation,
+                restarts,
+                lastFailure,
+                changedMs,
+                progressMs,
+                exclusion,
+                null);
+    }
 
     /** A worker's lifecycle state. */
     public enum State {
@@ -59,6 +93,8 @@ public record WorkerView(
         /** Its node is drained: it serves no run. */
         DRAINED,
         /** Excluded from all runs, while its node is not drained. */
-        EXCLUDED
+        EXCLUDED,
+        /** Without a run, because other programs have the GPU memory that a job needs. */
+        BUSY
     }
 }

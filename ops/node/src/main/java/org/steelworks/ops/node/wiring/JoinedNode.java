@@ -116,7 +116,7 @@ public final class JoinedNode implements AutoCloseable {
             if (settings.roles().contains("gpu")) {
                 context.spawn(
                         ActorHealth.monitored(
-                                "evaluation host", EvalHost.create(slots(config, settings), settings.dir())),
+                                "evaluation host", EvalHost.create(slots(config, settings), settings.dir(), true)),
                         "evaluation-host",
                         ActorHealth.blockingProps());
                 Behavior<WorkerSupervisor.Command> workers = ActorHealth.monitored(
@@ -151,7 +151,8 @@ public final class JoinedNode implements AutoCloseable {
                 feed.driver().driverFolder(),
                 slots(config, settings),
                 config.getInt("steel.worker.threads"),
-                incarnation);
+                incarnation,
+                true);
         return WorkerSupervisor.create(workers, streams, keptWorkers, clock, reporter::onSlotStatus);
     }
 

@@ -94,6 +94,11 @@ public final class LocalNode implements AutoCloseable {
             all.put(JobSettings.POLICY, Policy.QUEUE.key());
             return new Options(dir, slots, threads, httpPort, true, all);
         }
+
+        /** The user of a single command is told at once that the GPU is full. Only its node defers resumes. */
+        boolean waitsForGpuMemory() {
+            return !deferResume;
+        }
     }
 
     private final NodeFeed feed;

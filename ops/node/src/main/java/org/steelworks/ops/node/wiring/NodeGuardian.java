@@ -203,7 +203,9 @@ record NodeGuardian(
         }
         if (options.slots() > 0) {
             context.spawn(
-                    ActorHealth.monitored("evaluation host", EvalHost.create(options.slots(), settings.dir())),
+                    ActorHealth.monitored(
+                            "evaluation host",
+                            EvalHost.create(options.slots(), settings.dir(), options.waitsForGpuMemory())),
                     "evaluation-host",
                     ActorHealth.blockingProps());
         }
@@ -295,6 +297,12 @@ record NodeGuardian(
 
     private WorkerSettings workers(int incarnation) {
         return NodeWorkers.settings(
-                config, settings, feed.driver().driverFolder(), options.slots(), options.threads(), incarnation);
+                config,
+                settings,
+                feed.driver().driverFolder(),
+                options.slots(),
+                options.threads(),
+                incarnation,
+                options.waitsForGpuMemory());
     }
 }

@@ -25,7 +25,13 @@ final class NodeWorkers {
     private NodeWorkers() {}
 
     static WorkerSettings settings(
-            Config config, NodeSettings node, Path driver, int slots, int threads, int incarnation) {
+            Config config,
+            NodeSettings node,
+            Path driver,
+            int slots,
+            int threads,
+            int incarnation,
+            boolean waitsForGpuMemory) {
         List<String> flags =
                 new ArrayList<>(List.of("-Dsteel.log.level=INFO", "-Dsteel.node.incarnation=" + incarnation));
         LINK_KEYS.forEach(key -> flags.add("-D" + key + "=" + config.getString(key)));
@@ -42,6 +48,7 @@ final class NodeWorkers {
                         .mapToObj(slot -> NodeFeed.udpOfWorker(node, slot))
                         .toList(),
                 node.jobs().replicated(),
+                waitsForGpuMemory,
                 threads,
                 WorkerJvm.modelHeapMb(),
                 WorkerJvm.machineMb(),

@@ -132,7 +132,8 @@ final class StatusReporter {
                 status.lastFailure().isEmpty() ? null : status.lastFailure(),
                 changedMs,
                 status.lastProgress() == null ? 0 : status.lastProgress().toEpochMilli(),
-                status.exclusion());
+                status.exclusion(),
+                status.busy());
         workers.put(id, worker);
         board.accept(new StatusBoard.WorkerChanged(worker));
     }
@@ -144,6 +145,7 @@ final class StatusReporter {
             case IN_RUN -> status.generation() > 0 ? WorkerView.State.RUNNING : WorkerView.State.CATCHING_UP;
             case BACKOFF -> WorkerView.State.LOST;
             case FAILED -> WorkerView.State.STOPPED;
+            case BUSY -> WorkerView.State.BUSY;
             case DRAINED -> WorkerView.State.DRAINED;
             case EXCLUDED -> WorkerView.State.EXCLUDED;
         };

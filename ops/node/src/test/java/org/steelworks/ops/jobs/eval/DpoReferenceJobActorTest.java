@@ -73,7 +73,7 @@ class DpoReferenceJobActorTest {
                     false,
                     false);
             CompletableFuture<ReferencePass.Scored> scored = new CompletableFuture<>();
-            kit.spawn(EvalHost.create(1, temp.resolve("node")), DispatcherSelector.blocking());
+            kit.spawn(EvalHost.create(1, temp.resolve("node"), true), DispatcherSelector.blocking());
             kit.spawn(DpoReferenceJob.launch(request, pairs, observation -> {}, Clock.systemUTC(), scored));
             TuningRun.prepare(recipe("cpu").training(), inProcessRun);
             TuningRun.prepare(gpuSpec, run, Arithmetic.NEWEST, RowsProgress.NONE, scored.get());

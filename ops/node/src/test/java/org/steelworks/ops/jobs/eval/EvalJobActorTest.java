@@ -145,8 +145,8 @@ class EvalJobActorTest {
                 EvalSpec.of(temp.resolve("model"), List.of(EvalTask.CMMLU), temp.resolve("exam"), temp.resolve("alone"))
                         .withPromptOptions(new PromptOptions(false, false, true)),
                 (task, done, total) -> {});
-        kit.spawn(EvalHost.create(1, temp.resolve("node-1")), DispatcherSelector.blocking());
-        kit.spawn(EvalHost.create(1, temp.resolve("node-2")), DispatcherSelector.blocking());
+        kit.spawn(EvalHost.create(1, temp.resolve("node-1"), true), DispatcherSelector.blocking());
+        kit.spawn(EvalHost.create(1, temp.resolve("node-2"), true), DispatcherSelector.blocking());
 
         ActorRef<RunCommand> first = launch("model", false, 1);
         assertThat(await(RunUpdate.UnitProgress.class).unitsTotal()).isEqualTo(QUESTIONS);
@@ -185,7 +185,7 @@ class EvalJobActorTest {
                         .withPromptOptions(new PromptOptions(false, false, true))
                         .withLimit(12),
                 (task, done, total) -> {});
-        kit.spawn(EvalHost.create(1, temp.resolve("node")), DispatcherSelector.blocking());
+        kit.spawn(EvalHost.create(1, temp.resolve("node"), true), DispatcherSelector.blocking());
 
         String allCheckpointsKeys = ", limit: 12, checkpoints: all";
         ActorRef<RunCommand> first = launch("run", allCheckpointsKeys, false, 1);
@@ -218,7 +218,7 @@ class EvalJobActorTest {
 
     @Test
     void shouldReportWhyNoNodeCanLoadTheModel() {
-        kit.spawn(EvalHost.create(1, temp.resolve("node")), DispatcherSelector.blocking());
+        kit.spawn(EvalHost.create(1, temp.resolve("node"), true), DispatcherSelector.blocking());
 
         launch("elsewhere", false, 1);
 
@@ -254,7 +254,7 @@ class EvalJobActorTest {
                                 Thinking.AUTO,
                                 ExampleOptions.DEFAULT)),
                 (task, done, total) -> {});
-        kit.spawn(EvalHost.create(2, temp.resolve("node-1")), DispatcherSelector.blocking());
+        kit.spawn(EvalHost.create(2, temp.resolve("node-1"), true), DispatcherSelector.blocking());
 
         launch("model: model, tasks: [piqa, bpb, examples], data: own, reward: gsm8k", 1, false);
 
@@ -267,7 +267,7 @@ class EvalJobActorTest {
     void shouldNotEvaluateOnAnExcludedDevice() throws IOException {
         Path node = temp.resolve("node");
         new ExclusionMark(node, 0).write(new Exclusion(Reason.plain("ECC errors"), false, 0));
-        kit.spawn(EvalHost.create(1, node), DispatcherSelector.blocking());
+        kit.spawn(EvalHost.create(1, node, true), DispatcherSelector.blocking());
         TestProbe<Receptionist.Listing> listings = kit.createTestProbe();
         kit.system().receptionist().tell(Receptionist.subscribe(EvalProtocol.KEY, listings.getRef()));
         Set<ActorRef<EvalProtocol.Order>> hosts = Set.of();
@@ -287,7 +287,7 @@ class EvalJobActorTest {
     @Test
     void shouldStayWithinItsGrantAndLeaveADeviceThatARunClaims() {
         ActorRef<EvalHost.Command> host =
-                kit.spawn(EvalHost.create(1, temp.resolve("node")), DispatcherSelector.blocking());
+                kit.spawn(EvalHost.create(1, temp.resolve("node"), true), DispatcherSelector.blocking());
         ActorRef<RunCommand> job = launch("model", false, 1);
         job.tell(new RunCommand.Scale(0));
         while (!await(RunUpdate.Waiting.class).cause().is(ReasonCode.WAITS_FOR_GRANT)) {}

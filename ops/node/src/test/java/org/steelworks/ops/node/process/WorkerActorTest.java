@@ -101,6 +101,7 @@ class WorkerActorTest {
                 "m",
                 List.of(""),
                 false,
+                false,
                 1,
                 64,
                 16,
@@ -562,7 +563,18 @@ class WorkerActorTest {
     @Test
     void shouldRunUntilStandardInputIsClosed() throws Exception {
         WorkerSettings settings = new WorkerSettings(
-                "node-1", folder, folder, "m", List.of(""), false, 1, 64, 16, WaitingWorker.class.getName(), List.of());
+                "node-1",
+                folder,
+                folder,
+                "m",
+                List.of(""),
+                false,
+                false,
+                1,
+                64,
+                16,
+                WaitingWorker.class.getName(),
+                List.of());
         ChildProcess child =
                 WorkerCommand.of(settings, WORKER, 5, 1, "pekko://x/user/inbox").start();
         started.add(child);
@@ -578,7 +590,18 @@ class WorkerActorTest {
     @Test
     void shouldWaitForLeftoverProcessesBeforeStarting() throws Exception {
         WorkerSettings settings = new WorkerSettings(
-                "node-1", folder, folder, "m", List.of(""), false, 1, 64, 16, WaitingWorker.class.getName(), List.of());
+                "node-1",
+                folder,
+                folder,
+                "m",
+                List.of(""),
+                false,
+                false,
+                1,
+                64,
+                16,
+                WaitingWorker.class.getName(),
+                List.of());
         ChildProcess leftoverProcess =
                 WorkerCommand.of(settings, WORKER, 5, 1, "pekko://x/user/inbox").start();
         started.add(leftoverProcess);

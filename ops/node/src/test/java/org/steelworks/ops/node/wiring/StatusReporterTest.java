@@ -42,6 +42,7 @@ class StatusReporterTest {
                 0,
                 0,
                 TrainSpec.Device.CPU,
+                null,
                 null));
         reporter.onSlotStatus(new SlotStatus(
                 worker,
@@ -57,6 +58,7 @@ class StatusReporterTest {
                 4,
                 120,
                 TrainSpec.Device.CUDA,
+                null,
                 null));
 
         assertThat(updates)
@@ -126,6 +128,7 @@ class StatusReporterTest {
                     0,
                     0,
                     TrainSpec.Device.CPU,
+                    null,
                     null));
         }
         RunId run = new RunId("r");

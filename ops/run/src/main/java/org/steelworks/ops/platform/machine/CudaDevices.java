@@ -177,7 +177,7 @@ public record CudaDevices(List<String> names, List<String> addresses) {
         return !names.isEmpty() && slotsOnDeviceOf(slot, slots) > 1 ? uuidOf(slot) : "";
     }
 
-    private String uuidOf(int slot) {
+    String uuidOf(int slot) {
         List<String> uuids = uuids();
         return uuids.size() == names.size() && !uuids.isEmpty() ? uuids.get(slot % uuids.size()) : "";
     }

@@ -6,8 +6,11 @@ import com.sun.jna.Pointer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.IntStream;
+import org.steelworks.gpu.plan.GpuRoomRule;
 
 /**
  * Reads one GPU through NVML, the management library in NVIDIA's driver. Constants and layouts follow {@code nvml.h}
@@ -40,6 +43,8 @@ final class NvmlDevice {
     private static final long MEMORY_V2 = (2L << 24) | 40;
     /** A flood of errors must not prevent a reading. The remaining events wait for the next one. */
     private static final int MAX_EVENTS = 1_000;
+
+    private static final int MAX_PROCESSES = 1_024;
 
     private final String name;
     private final String uuid;
@@ -87,6 +92,32 @@ final class NvmlDevice {
                 needsRecovery(),
                 problem);
         return new NodeFigures.Device(name, utilization[0] / 100.0, memoryTotal, memory[4], health);
+    }
+
+    /** Returns who uses the GPU's memory, or empty if that cannot be read. May hang like {@link #read}. */
+    Optional<GpuRoomRule> room(Set<Long> ownPids) {
+        if (handle == null && !open()) {
+            return Optional.empty();
+        }
+        // An own process may allocate or free memory between two calls.
+        long ownBefore = bytesOf(ownPids);
+        long[] memory = {MEMORY_V2, 0, 0, 0, 0};
+        return query("nvmlDeviceGetMemoryInfo_v2", instance, memory)
+                ? Optional.of(new GpuRoomRule(memory[1] - memory[2], memory[4], Math.max(ownBefore, bytesOf(ownPids))))
+                : Optional.empty();
+    }
+
+    private long bytesOf(Set<Long> pids) {
+        // nvmlProcessInfo_t: a 32-bit pid, usedGpuMemory (-1 if unknown), two 32-bit instance ids
+        long[] processes = new long[3 * MAX_PROCESSES];
+        int[] count = {MAX_PROCESSES};
+        if (!query("nvmlDeviceGetComputeRunningProcesses_v3", instance, count, processes)) {
+            return 0;
+        }
+        return IntStream.range(0, count[0])
+                .filter(i -> pids.contains(Integer.toUnsignedLong((int) processes[3 * i])))
+                .mapToLong(i -> Math.max(0, processes[3 * i + 1]))
+                .sum();
     }
 
     /** Returns only the values that do not go stale. */

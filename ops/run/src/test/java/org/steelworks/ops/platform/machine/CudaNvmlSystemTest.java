@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.gpu.plan.GpuRoomRule;
 
 /** Reads the stand-in's NVML in this process. {@code gpu-actors/src/test/cuda/README.md} describes its files. */
 @Tag("cuda")
@@ -53,6 +54,25 @@ class CudaNvmlSystemTest {
         assertThat(instance.health().problem()).isNull();
         assertThat(instance.health().temperature()).isEqualTo(71);
         assertThat(instance.memoryTotal()).isEqualTo(10L << 30);
+    }
+
+    @Test
+    void shouldTellTheMemoryOfTheNodesProcessesFromThatOfOtherPrograms() throws IOException {
+        NvmlDevice device = new NvmlDevice("cuda:0", "GPU-00f1" + REST);
+        Process worker = new ProcessBuilder("cat").start();
+        try {
+            long stranger = ProcessHandle.current().parent().orElseThrow().pid();
+            Files.writeString(dir.resolve("allocated-0-" + worker.pid()), Long.toString(60L << 30));
+            Files.writeString(dir.resolve("allocated-0-" + stranger), Long.toString(5L << 30));
+            Files.writeString(dir.resolve("used-0"), "1024");
+
+            assertThat(device.room(GpuRoomProbe.ownProcesses()))
+                    .contains(new GpuRoomRule(80L << 30, 66L << 30, 60L << 30));
+            Files.writeString(dir.resolve("nvml-0"), "lost 1");
+            assertThat(device.room(GpuRoomProbe.ownProcesses())).isEmpty();
+        } finally {
+            worker.destroy();
+        }
     }
 
     /** The actions are those of {@code nvmlDeviceGpuRecoveryAction_t}. A lost GPU reports none. */
