@@ -79,7 +79,8 @@ public final class SlotCensus<S extends Comparable<? super S>> {
     /** Takes the jobs for which a slot is busy. */
     public void onBusy(S slot, List<BusyWorker> jobs) {
         if (slots.contains(slot) && !jobs.equals(busyBySlot.getOrDefault(slot, List.of()))) {
-            busyBySlot.compute(slot, (key, old) -> jobs.isEmpty() ? null : jobs);
+            busyBySlot.put(slot, jobs);
+            busyBySlot.values().removeIf(List::isEmpty);
             countWhenKnown();
         }
     }

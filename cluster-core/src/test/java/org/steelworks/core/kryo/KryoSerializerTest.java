@@ -26,9 +26,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.steelworks.core.device.DeviceKind;
+import org.steelworks.core.device.DeviceRecord;
+import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.kryo.WireRefusedException.Reason;
 import org.steelworks.core.leaf.LeafRange;
+import org.steelworks.core.protocol.SlotProtocol;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.InterruptAfter;
@@ -103,6 +108,22 @@ class KryoSerializerTest {
     @AfterAll
     static void stop() {
         pekko.shutdownTestKit();
+    }
+
+    @Test
+    void shouldCarryTheJobsForWhichASlotIsBusy() throws Exception {
+        KryoSerializer standard = new KryoSerializer(
+                KryoRegistry.standard(),
+                new KryoSettings(MAX_MESSAGE_BYTES, MAX_MESSAGE_BYTES, MAX_DEPTH),
+                () -> new ActorRefSerializer(ActorRefResolver.get(pekko.system())));
+        SlotProtocol.Inspected answer = new SlotProtocol.Inspected(
+                pekko.<SlotProtocol.ToSlot>createTestProbe().getRef(),
+                new DeviceRecord.Present("a/w0", "", null),
+                DeviceKind.ANY_GPU,
+                List.of(new SlotProtocol.BusyFor(new RunId("sft-0001"), ReasonCode.GPU_BUSY.of(1, 2, 3, 4))));
+
+        assertThat(standard.fromBinary(standard.toBinary(answer), standard.manifest(answer)))
+                .isEqualTo(answer);
     }
 
     @Test

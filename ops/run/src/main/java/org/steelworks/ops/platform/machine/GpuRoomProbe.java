@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -24,12 +23,13 @@ public final class GpuRoomProbe {
     private static final Duration PATIENCE = Duration.ofSeconds(6);
 
     private final int slot;
-    private final Executor thread = new ThreadPoolExecutor(
-            0, 1, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), Daemons.named("steel-gpu-room"));
+    private final ThreadPoolExecutor thread = new ThreadPoolExecutor(
+            1, 1, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), Daemons.named("steel-gpu-room"));
     private @Nullable NvmlDevice device;
 
     public GpuRoomProbe(int slot) {
         this.slot = slot;
+        thread.allowCoreThreadTimeOut(true);
     }
 
     /** Never fails. The result is empty if the slot has no GPU, or NVML does not answer in time. */
