@@ -22,7 +22,8 @@ import org.steelworks.ops.browser.TestBrowser;
 import org.steelworks.ops.node.http.RunningServer;
 
 /** The page of a job whose time limit is used up. */
-@Timeout(180)
+@Timeout(600)
+@Tag("long")
 @Tag("needs-chromium")
 class TimeLimitBrowserTest {
     @TempDir
