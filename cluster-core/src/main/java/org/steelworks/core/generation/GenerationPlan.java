@@ -51,7 +51,7 @@ public record GenerationPlan(
         AS_DUE,
         /** The run is stopping. Report existing results and compute nothing. */
         SKIP,
-        /** The step was recorded without its validation. Validate now. */
+        /** The step was recorded without its validation, or a sweep needs its result again. Validate now. */
         MAKE_UP
     }
 

@@ -12,6 +12,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.steelworks.core.halving.Contender;
 import org.steelworks.core.health.ActorHealth;
 import org.steelworks.core.home.FolderCheck;
 import org.steelworks.core.hub.HubReference;
@@ -70,6 +71,7 @@ final class ActiveRuns {
             self.tell(new Updated(id, number, update));
             return Behaviors.same();
         }));
+        Contender contender = table.contests().find(id);
         boolean confined = JobOwner.isConfined(job.owner());
         Optional<FolderCheck> check = places.check(table, job);
         Behavior<RunCommand> run = RecipeReadResult.readThen(
@@ -92,7 +94,8 @@ final class ActiveRuns {
                                 job.owner(),
                                 repair,
                                 job.arithmetic(),
-                                lastGeneration)));
+                                lastGeneration,
+                                contender)));
         // Download hub models before reading the recipe. After a failover, this node may not even have a model's
         // configuration.
         List<HubReference> models = recipes.hubNames(job.recipe(), RECIPE_FILE, Path.of(job.dir()));
@@ -110,6 +113,7 @@ final class ActiveRuns {
         jobByActor.put(actor, id);
         slots.put(id, new RunSlot(number, restarts, stepAtRestart, job.minWorkers(), actor, updates));
         slots.get(id).launchedWith(job.workers(), resume);
+        slots.get(id).competesAs(contender);
         if (job.isTraining()) {
             slots.get(id).inform(table.devices().report().withoutDisputes());
         }

@@ -13,6 +13,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.device.BusyWorker;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.SlotCensus;
+import org.steelworks.core.halving.HalvingRule;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.protocol.SlotProtocol;
@@ -92,7 +93,12 @@ final class Allocator {
      * journalled. A request to pause is not journalled, because the next scheduler comes to the same decision.
      */
     List<JobEvent> decide(JobTable table) {
-        Map<JobId, Reason> waiting = new HashMap<>(runs.places().obstacles());
+        HalvingRule.Decision rounds = table.contests().decide();
+        if (!rounds.verdicts().isEmpty()) {
+            return verdictEvents(table, rounds);
+        }
+        Map<JobId, Reason> waiting = new HashMap<>(rounds.waits());
+        waiting.putAll(runs.places().obstacles());
         waiting.keySet().removeIf(id -> table.find(id) == null || table.find(id).state() != JobState.QUEUED);
         known.keySet()
                 .removeIf(id -> table.find(id) == null || table.find(id).state().ended());
@@ -122,6 +128,17 @@ final class Allocator {
         running.forEach(job -> prepareChange(job, grants));
         events.addAll(events(table, grants));
         return events;
+    }
+
+    private List<JobEvent> verdictEvents(JobTable table, HalvingRule.Decision rounds) {
+        return rounds.verdicts().entrySet().stream()
+                .<JobEvent>map(entry -> new JobEvent.Judged(
+                        table.fence(),
+                        clock.millis(),
+                        entry.getKey().value(),
+                        entry.getValue().kept(),
+                        entry.getValue().reason()))
+                .toList();
     }
 
     /**

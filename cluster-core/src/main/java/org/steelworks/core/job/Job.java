@@ -236,6 +236,14 @@ record Job(
                 .withPlace(Demand.placeAfterPause(order, overtaken));
     }
 
+    /** A point that is kept stays paused, and keeps its place in the queue. */
+    Job judged(JobEvent.Judged event) {
+        if (!event.kept()) {
+            return withState(JobState.STOPPED, event.cause(), event.atMs());
+        }
+        return state == JobState.QUEUED ? copyWith(job -> job.reason = event.cause()) : this;
+    }
+
     boolean isPaused() {
         return state == JobState.QUEUED && !reason.isEmpty();
     }

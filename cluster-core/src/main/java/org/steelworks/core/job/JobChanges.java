@@ -6,7 +6,9 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
+import org.steelworks.core.halving.Contender;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.recipe.AutoKeys;
@@ -133,6 +135,7 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         if (outcome instanceof SubmitRule.Refuse refused) {
             JobTable.Submission earlier = table.submission(submit.clientKey());
             return earlier != null
+                            && isSamePoint(table, earlier, submit)
                             && hasAskedTimeLimit(table, earlier.job(), submit)
                             && isDuplicateSubmission(table.find(earlier.job()), submit, readResult)
                     ? new ChangeRule.Unchanged(table.find(earlier.job()), null)
@@ -143,10 +146,18 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         }
         JobEvent.Submitted event = ((SubmitRule.New) outcome).event();
         Job earlier = lastJobInDir(table, event.dir());
+        if (submit.halving() != null && !isEmpty(Path.of(event.dir()))) {
+            return ChangeRule.refuse(
+                    Cause.INVALID_ARGUMENT,
+                    event.dir() + " is not empty, and the points of a sweep with halving must start at step 0",
+                    "Choose another folder");
+        }
         boolean ownsFolder = isEmpty(Path.of(event.dir())) || (earlier != null && earlier.ownsFolder());
         Job job = Job.of(event, 0);
         return new ChangeRule.Change(
-                job, event.inFolder(ownsFolder, JobPlaces.homeOfNewJob(launcher, job.folder())), null);
+                job,
+                event.completed(ownsFolder, JobPlaces.homeOfNewJob(launcher, job.folder()), submit.halving()),
+                null);
     }
 
     private static boolean isEmpty(Path folder) {
@@ -165,7 +176,8 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         Job job = table.find(earlier.job());
         // "steel submit" sends an already resolved recipe, so its text can be compared directly with the job's.
         return SubmitRule.precheck(table, submit, settings) instanceof SubmitRule.Refuse refused
-                        && !(hasAskedTimeLimit(table, job.id(), submit)
+                        && !(isSamePoint(table, earlier, submit)
+                                && hasAskedTimeLimit(table, job.id(), submit)
                                 && SubmitRule.isDuplicateOf(job, submit, submit.recipe(), settings))
                 ? new ChangeRule.Refuse(refused.answer())
                 : new ChangeRule.Unchanged(job, null);
@@ -174,6 +186,11 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
     private static boolean hasAskedTimeLimit(JobTable table, JobId job, JobScheduler.Submit submit) {
         RunningTime time = table.time(job);
         return submit.timeLimitSeconds() == 0 || (time != null && time.limitSeconds() == submit.timeLimitSeconds());
+    }
+
+    private static boolean isSamePoint(JobTable table, JobTable.Submission earlier, JobScheduler.Submit submit) {
+        Contender contender = table.contests().find(earlier.job());
+        return Objects.equals(contender == null ? null : contender.point(), submit.halving());
     }
 
     private static ChangeRule.Outcome unknownKey(String key) {

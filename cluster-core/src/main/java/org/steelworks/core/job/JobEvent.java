@@ -6,6 +6,7 @@ import org.steelworks.core.device.DeviceEvent;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.halving.SweepPoint;
 import org.steelworks.core.home.JobHome;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.schedule.RunningTime;
@@ -68,6 +69,7 @@ public sealed interface JobEvent {
      * @param hasAutoKeys whether the accepting release left keys to the run. False if absent; see {@code AutoKeys}
      * @param arithmetic the accepting release's newest version, with which the job's run starts
      * @param home the base of the job's paths. Absent in an earlier release, and on the node of a single command
+     * @param halving absent unless the job is in a sweep with halving
      */
     record Submitted(
             long fence,
@@ -89,13 +91,14 @@ public sealed interface JobEvent {
             boolean ownsFolder,
             boolean hasAutoKeys,
             Arithmetic arithmetic,
-            JobHome home)
+            JobHome home,
+            SweepPoint halving)
             implements JobEvent {
         public Submitted {
             arithmetic = arithmetic == null ? Arithmetic.OF_EARLIER_JOBS : arithmetic;
         }
 
-        /** Creates the event without the facts that {@link #inFolder} adds. */
+        /** Creates the event without the facts that {@link #completed} adds. */
         public Submitted(
                 long fence,
                 long atMs,
@@ -136,10 +139,11 @@ public sealed interface JobEvent {
                     ownsFolder,
                     hasAutoKeys,
                     arithmetic,
+                    null,
                     null);
         }
 
-        Submitted inFolder(boolean owned, JobHome base) {
+        Submitted completed(boolean owned, JobHome base, SweepPoint point) {
             return new Submitted(
                     fence,
                     atMs,
@@ -160,7 +164,8 @@ public sealed interface JobEvent {
                     owned,
                     hasAutoKeys,
                     arithmetic,
-                    base);
+                    base,
+                    point);
         }
     }
 
@@ -267,6 +272,12 @@ public sealed interface JobEvent {
 
     /** The run has saved and ended for another job, and the job is queued again. */
     record Paused(long fence, long atMs, String job, long step, Reason cause) implements JobEvent {}
+
+    /** The job has reached a round of its sweep, and waits for the verdict. It follows {@link Paused} in one write. */
+    record Scored(long fence, long atMs, String job, double cost) implements JobEvent {}
+
+    /** A round of the job's sweep has kept the job, or has stopped it. */
+    record Judged(long fence, long atMs, String job, boolean kept, Reason cause) implements JobEvent {}
 
     /** The job became first in the queue, and keeps that place until it starts. */
     record Placed(long fence, long atMs, String job) implements JobEvent {}

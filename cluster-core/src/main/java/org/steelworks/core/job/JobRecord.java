@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Optional;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.Trust;
+import org.steelworks.core.halving.Contender;
+import org.steelworks.core.halving.Contests;
 import org.steelworks.core.home.EarlierHomes;
 import org.steelworks.core.home.HomePaths;
 import org.steelworks.core.home.Relocation;
@@ -42,21 +44,30 @@ public record JobRecord(String id, long version, Live live, Deletion deletion, W
             DeviceKind ownKind,
             boolean repair,
             RunningTime time,
-            Result result) {}
+            Result result,
+            Contender contender) {}
 
     /**
      * What remains of a deleted job.
      *
      * @param node the control node that deleted it
      * @param kept see {@link JobEvent.Deleted}
+     * @param halving null unless the job was in a sweep with halving
      */
-    public record Deletion(long submittedMs, String dir, String owner, boolean files, String node, List<String> kept) {
+    public record Deletion(
+            long submittedMs,
+            String dir,
+            String owner,
+            boolean files,
+            String node,
+            List<String> kept,
+            Contests.Entry halving) {
         public Deletion {
             kept = kept == null ? List.of() : List.copyOf(kept);
         }
 
         Deletion in(String folder) {
-            return new Deletion(submittedMs, folder, owner, files, node, kept);
+            return new Deletion(submittedMs, folder, owner, files, node, kept, halving);
         }
     }
 

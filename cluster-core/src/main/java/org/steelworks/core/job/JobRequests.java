@@ -19,6 +19,8 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.job.JobScheduler.Change;
 import org.steelworks.core.job.JobScheduler.Command;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /** Answers the requests to read and change jobs, and queues those that need the journal. Runs in the scheduler's actor. */
 final class JobRequests {
@@ -246,16 +248,20 @@ final class JobRequests {
                         runs.find(id).hold().release();
                     } else if (event instanceof JobEvent.Resumed) {
                         runs.remove(id);
-                    } else if (event instanceof JobEvent.Stopped
-                            && before.isPaused()
-                            && before.isTraining()
-                            && !runs.places().isShared(table).test(before)) {
-                        changes.launcher().stoppedWhilePaused(id, Path.of(before.dir()), table.fence());
+                    } else if (event instanceof JobEvent.Stopped && before.isPaused()) {
+                        noteEndWithoutRun(before, ReasonCode.STOP_REQUESTED.of());
                     }
                     restartIfScaledBelowMinimum(id);
                     answer(request, new JobAnswer.Accepted(view(id), event instanceof JobEvent.Submitted));
                 },
                 request));
+    }
+
+    /** Tells the folder of a job that has stopped while it was paused. */
+    void noteEndWithoutRun(Job job, Reason cause) {
+        if (job.isTraining() && !runs.places().isShared(table).test(job)) {
+            changes.launcher().stoppedWhilePaused(job.id(), Path.of(job.dir()), table.fence(), cause);
+        }
     }
 
     /**

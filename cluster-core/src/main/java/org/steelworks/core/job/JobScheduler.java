@@ -20,6 +20,7 @@ import org.apache.pekko.cluster.typed.SingletonActor;
 import org.steelworks.core.alert.Acknowledgement;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.SlotCensus;
+import org.steelworks.core.halving.SweepPoint;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.schedule.StartRule;
@@ -91,6 +92,7 @@ public final class JobScheduler {
      * @param group the name of the job's group, or null
      * @param trialJobs if positive, no job is created. The answer then says whether this many such jobs would be accepted
      * @param timeLimitSeconds the job's running time, or 0 for the owner's maximum
+     * @param halving null unless the job is in a sweep with halving
      */
     public record Submit(
             String clientKey,
@@ -105,9 +107,10 @@ public final class JobScheduler {
             String group,
             int trialJobs,
             long timeLimitSeconds,
+            SweepPoint halving,
             ActorRef<JobAnswer> replyTo)
             implements Change, JobMessage {
-        /** Creates a submission that asks for no time limit. */
+        /** Creates a submission without a time limit or halving. */
         public Submit(
                 String clientKey,
                 String recipe,
@@ -134,6 +137,7 @@ public final class JobScheduler {
                     group,
                     trialJobs,
                     0,
+                    null,
                     replyTo);
         }
 

@@ -465,7 +465,9 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 runs.remove(id);
             } else {
                 endedJobs.add(id);
-                events.add(places.endOrWait(table, job, runs.find(id), event));
+                JobEvent end = places.endOrWait(table, job, runs.find(id), event);
+                events.add(end);
+                records.scoreEvent(table, job, end).ifPresent(events::add);
                 Trust trust = runs.find(id).trust();
                 if (trust != null && !trust.equals(table.trust(id))) {
                     events.add(new JobEvent.Assessed(table.fence(), clock.millis(), id.value(), trust));
@@ -579,9 +581,12 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         }
         write(events, () -> {
             table.active().forEach(job -> watch.changed(job.id()));
-            events.stream()
-                    .filter(JobEvent.Failed.class::isInstance)
-                    .forEach(failed -> watch.changed(new JobId(((JobEvent.Failed) failed).job())));
+            for (JobEvent event : events) {
+                watch.changed(new JobId(event.job()));
+                if (event instanceof JobEvent.Judged judged && !judged.kept()) {
+                    requests.noteEndWithoutRun(table.find(new JobId(event.job())), judged.cause());
+                }
+            }
             queueChanged = true;
         });
         return true;

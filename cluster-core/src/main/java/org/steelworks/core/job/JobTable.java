@@ -21,6 +21,8 @@ import org.steelworks.core.alert.Acknowledgement;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceRecord;
 import org.steelworks.core.device.Trust;
+import org.steelworks.core.halving.Contender;
+import org.steelworks.core.halving.Contests;
 import org.steelworks.core.home.FolderCheck;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
@@ -57,6 +59,7 @@ final class JobTable {
     private final Set<JobId> overtakers = new HashSet<>();
     private final WorkerHours workerHours = new WorkerHours();
     private final DeviceRecord devices = new DeviceRecord();
+    private final Contests contests = new Contests();
     private final Map<JobId, Trust> trust = new HashMap<>();
     private final Map<JobId, DeviceKind> chosenKinds = new HashMap<>();
     private final Map<JobId, DeviceKind> ownKinds = new HashMap<>();
@@ -136,6 +139,10 @@ final class JobTable {
 
     DeviceRecord devices() {
         return devices;
+    }
+
+    Contests contests() {
+        return contests;
     }
 
     Trust trust(JobId id) {
@@ -289,7 +296,9 @@ final class JobTable {
                                     job.ownerName(),
                                     deleted.files(),
                                     schedulerName,
-                                    deleted.kept())));
+                                    deleted.kept(),
+                                    // A withdrawn submission is repeated, so its sweep must wait for it.
+                                    job.state().ended() ? contests.entry(job.id()) : null)));
         } else if (event instanceof JobEvent.Launched launched) {
             replace(launched.job(), job -> job.launched(launched.attempt(), launched.workers(), launched.atMs()));
         } else if (event instanceof JobEvent.StartsCounted counted) {
@@ -325,7 +334,29 @@ final class JobTable {
         } else {
             applySharingEvent(event);
         }
+        applyHalvingEvent(event);
         return this;
+    }
+
+    /** Only the end of its node stops a point without taking it out of its sweep. */
+    private void applyHalvingEvent(JobEvent event) {
+        Job job = event.job().isEmpty() ? null : find(new JobId(event.job()));
+        if (job == null) {
+            return;
+        }
+        if (event instanceof JobEvent.Submitted submitted && submitted.halving() != null) {
+            contests.put(job.id(), job.group(), job.order(), Contender.of(submitted.halving()));
+        } else if (event instanceof JobEvent.Scored scored) {
+            contests.change(job.id(), contender -> contender.scored(scored.cost()));
+        } else if (event instanceof JobEvent.Judged judged) {
+            contests.change(job.id(), contender -> contender.judged(judged.kept()));
+            replace(event.job(), before -> before.judged(judged));
+        } else if (job.state() == JobState.FAILED) {
+            contests.change(job.id(), Contender::failed);
+        } else if ((job.state().ended() || job.state() == JobState.STOPPING)
+                && !job.reason().is(ReasonCode.INTERRUPTED)) {
+            contests.change(job.id(), Contender::left);
+        }
     }
 
     private void applyMove(JobEvent.Moved moved) {
@@ -369,11 +400,15 @@ final class JobTable {
         jobs.remove(id);
         devices.forgetJob(id.value());
         deletions.put(id, deletion);
+        if (deletion.halving() != null) {
+            contests.putDeleted(id, deletion.halving());
+        }
     }
 
     private void forgetDetails(JobId id) {
         Stream.of(trust, chosenKinds, ownKinds, latestGenerations, unfinishedStarts, results, times)
                 .forEach(details -> details.remove(id));
+        contests.forget(id);
         overtakers.remove(id);
         repairs.remove(id);
         submissions.computeIfPresent(
@@ -421,7 +456,8 @@ final class JobTable {
                         ownKinds.get(id),
                         repairs.contains(id),
                         times.get(id),
-                        results.get(id));
+                        results.get(id),
+                        contests.find(id));
         return new JobRecord(job, versions.get(job), live, deletions.get(id), workerHours.account(id));
     }
 
@@ -474,6 +510,9 @@ final class JobTable {
         ownKinds.compute(id, (key, none) -> live.ownKind());
         results.compute(id, (key, none) -> live.result());
         times.compute(id, (key, none) -> live.time());
+        if (live.contender() != null) {
+            contests.put(id, live.job().group(), live.job().order(), live.contender());
+        }
         if (live.repair()) {
             repairs.add(id);
         }

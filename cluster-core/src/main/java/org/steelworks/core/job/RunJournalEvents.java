@@ -3,13 +3,17 @@ package org.steelworks.core.job;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.steelworks.core.device.DeviceKind;
+import org.steelworks.core.halving.Contender;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.schedule.RunningTime;
 import org.steelworks.core.schedule.TimeLimitRule;
+import org.steelworks.core.spec.RunKind;
 
 /** Creates the journal events for run progress that has not been recorded yet. */
 record RunJournalEvents(ActiveRuns runs, Clock clock) {
@@ -137,6 +141,26 @@ record RunJournalEvents(ActiveRuns runs, Clock clock) {
                 : null;
     }
 
+    /** Returns the score that follows the event for the end of a run, if the run has halted at the job's present round. */
+    Optional<JobEvent> scoreEvent(JobTable table, Job job, JobEvent end) {
+        RunSlot slot = runs.find(job.id());
+        if (!(end instanceof JobEvent.Paused paused && paused.cause().is(ReasonCode.HALVING_ROUND))
+                || !slot.contender().equals(table.contests().find(job.id()))) {
+            return Optional.empty();
+        }
+        double validation = ((RunUpdate.Stopped) slot.result()).haltValidation().orElseThrow();
+        return Optional.of(new JobEvent.Scored(
+                end.fence(),
+                end.atMs(),
+                end.job(),
+                Contender.cost(validation, RunKind.ofJob(job.kind()).hasRewards())));
+    }
+
+    private static Reason roundReason(Contender contender) {
+        return ReasonCode.HALVING_ROUND.of(
+                contender.round() + 1, contender.point().schedule().rounds());
+    }
+
     /** Returns the event for a run's final result. */
     JobEvent finalEvent(JobTable table, JobId job, RunUpdate result) {
         String id = job.value();
@@ -145,7 +169,9 @@ record RunJournalEvents(ActiveRuns runs, Clock clock) {
             return new JobEvent.Succeeded(table.fence(), now, id, finished.step(), finished.caveat());
         }
         if (result instanceof RunUpdate.Stopped stopped) {
-            Reason pause = runs.find(job).pauseReason();
+            Reason pause = stopped.haltValidation().isPresent()
+                    ? roundReason(runs.find(job).contender())
+                    : runs.find(job).pauseReason();
             return pause.isEmpty() || table.find(job).state() == JobState.STOPPING
                     ? new JobEvent.Stopped(table.fence(), now, id, stopped.step())
                     : new JobEvent.Paused(table.fence(), now, id, stopped.step(), pause);

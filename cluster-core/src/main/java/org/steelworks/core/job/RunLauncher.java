@@ -11,6 +11,7 @@ import org.steelworks.core.device.Finding;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.home.FolderSite;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
 
@@ -81,7 +82,7 @@ public interface RunLauncher {
     record Review(Trust trust, boolean stored) {}
 
     /** Notes in the folder of a paused training run that it will not resume by itself. */
-    default void stoppedWhilePaused(JobId job, Path dir, long fence) {}
+    default void stoppedWhilePaused(JobId job, Path dir, long fence, Reason cause) {}
 
     /** Makes the behaviour that downloads a job's hub models and then runs it. */
     default Behavior<RunCommand> downloadAndLaunch(DownloadRequest request) {

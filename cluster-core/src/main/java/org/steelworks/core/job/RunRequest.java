@@ -3,6 +3,7 @@ package org.steelworks.core.job;
 import java.nio.file.Path;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.halving.Contender;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.Recipe;
 
@@ -24,6 +25,7 @@ import org.steelworks.core.recipe.Recipe;
  * @param repair whether the job had succeeded, and was resumed to compute its doubtful steps again
  * @param arithmetic see {@link JobEvent.Submitted}. A run that has begun keeps its own version
  * @param lastGeneration the newest generation that the job journal knows, or 0
+ * @param contender null unless the job is in a sweep with halving
  */
 public record RunRequest(
         JobId job,
@@ -40,7 +42,8 @@ public record RunRequest(
         JobOwner owner,
         boolean repair,
         Arithmetic arithmetic,
-        long lastGeneration) {
+        long lastGeneration,
+        Contender contender) {
     /** Creates a request with no restriction on inputs. */
     public RunRequest(
             JobId job,
@@ -68,7 +71,8 @@ public record RunRequest(
                 null,
                 false,
                 Arithmetic.NEWEST,
-                0);
+                0,
+                null);
     }
 
     public RunRequest withReplyTo(ActorRef<RunUpdate> newReplyTo) {
@@ -87,6 +91,7 @@ public record RunRequest(
                 owner,
                 repair,
                 arithmetic,
-                lastGeneration);
+                lastGeneration,
+                contender);
     }
 }

@@ -4,6 +4,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.device.Trust;
+import org.steelworks.core.halving.Contender;
 import org.steelworks.core.home.FolderCheck;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -40,6 +41,7 @@ final class RunSlot {
     private boolean pausing;
     private boolean released;
     private Trust trust;
+    private Contender contender;
     private DeviceReport devices = DeviceReport.EMPTY;
 
     /**
@@ -149,6 +151,15 @@ final class RunSlot {
     void launchedWith(int workers, boolean resume) {
         resumes = resume;
         scale = new RunCommand.Scale(workers);
+    }
+
+    void competesAs(Contender launched) {
+        contender = launched;
+    }
+
+    /** See {@link RunRequest#contender}. */
+    Contender contender() {
+        return contender;
     }
 
     /** Tells the run its grant, unless it knows it. */

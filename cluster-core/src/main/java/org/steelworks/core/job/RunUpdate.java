@@ -2,6 +2,7 @@ package org.steelworks.core.job;
 
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalDouble;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.Dispute;
 import org.steelworks.core.device.Finding;
@@ -124,6 +125,14 @@ public sealed interface RunUpdate {
         }
     }
 
-    /** Stopped on request, after a checkpoint of {@code step}. */
-    record Stopped(long step) implements RunUpdate {}
+    /**
+     * Stopped on request or for a round of its sweep, after a checkpoint of {@code step}.
+     *
+     * @param haltValidation the validation loss or reward at that round, which may be NaN. Empty for any other stop
+     */
+    record Stopped(long step, OptionalDouble haltValidation) implements RunUpdate {
+        public Stopped(long step) {
+            this(step, OptionalDouble.empty());
+        }
+    }
 }

@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.function.Predicate;
 import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.halving.SweepPoint;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.recipe.Recipe;
@@ -142,6 +143,10 @@ final class SubmitRule {
                     "job " + conflictingJob.id() + " (" + conflictingJob.state() + ") is already using " + folder,
                     "Choose another folder, or stop that job");
         }
+        Refuse pointRefusal = submit.halving() == null ? null : checkPoint(table, submit, recipe);
+        if (pointRefusal != null) {
+            return pointRefusal;
+        }
         boolean trains = kind.trains();
         Refuse quotaRefusal = checkQuota(table, submit.owner(), requiredWorkers(recipe), jobCount(submit));
         if (quotaRefusal != null) {
@@ -167,6 +172,27 @@ final class SubmitRule {
                 false,
                 true,
                 arithmetic(table, dir.normalize())));
+    }
+
+    private static Refuse checkPoint(JobTable table, JobScheduler.Submit submit, Recipe recipe) {
+        SweepPoint point = submit.halving();
+        if (submit.group() == null || point.problem().isPresent()) {
+            return refuse(
+                    Cause.INVALID_ARGUMENT,
+                    "halving is invalid: " + point.problem().orElse("the job has no group"),
+                    "Correct the request");
+        } else if (!recipe.spec().kind().trains() || !recipe.training().validates()) {
+            return refuse(
+                    Cause.INVALID_RECIPE,
+                    "halving ranks training runs by their validation, and this job has none",
+                    "Set data.validation in a training recipe, and keep train.validate_every above 0");
+        }
+        return table.contests().points(submit.group(), point.sweep()).stream().allMatch(point::fitsBeside)
+                ? null
+                : refuse(
+                        Cause.INVALID_ARGUMENT,
+                        "the sweep '" + point.sweep() + "' already has this point, or has another grid or factor",
+                        "Use a new key for a new sweep");
     }
 
     /** A stage runs in a subfolder of its pipeline, and takes the version with which the pipeline was accepted. */
@@ -243,6 +269,10 @@ final class SubmitRule {
         }
         if (submit.timeLimitSeconds() > 0) {
             sha.update(("\0" + submit.timeLimitSeconds()).getBytes(StandardCharsets.UTF_8));
+        }
+        if (submit.halving() != null) {
+            sha.update((byte) 0);
+            sha.update(submit.halving().identity().getBytes(StandardCharsets.UTF_8));
         }
         return Sha256.hex(sha);
     }

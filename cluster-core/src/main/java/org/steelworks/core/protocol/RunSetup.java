@@ -1,5 +1,6 @@
 package org.steelworks.core.protocol;
 
+import java.util.List;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.id.RunId;
@@ -23,6 +24,7 @@ import org.steelworks.core.spec.TrainSpec;
  * @param objective the fine-tuning objective, or null for pretraining on plain text
  * @param threads the recipe's threads per worker; see {@link #threadsOn}
  * @param arithmetic the arithmetic of the run's chapter, normalized by {@link Arithmetic#forRun}
+ * @param roundSteps the steps of its sweep's rounds, which are validated and saved like the last step
  */
 public record RunSetup(
         RunId run,
@@ -35,12 +37,43 @@ public record RunSetup(
         long validationSamples,
         ObjectiveSpec objective,
         int threads,
-        Arithmetic arithmetic)
+        Arithmetic arithmetic,
+        List<Long> roundSteps)
         implements WireMessage {
 
     public RunSetup {
         arithmetic = arithmetic.forRun(model, objective);
+        roundSteps = List.copyOf(roundSteps);
     }
+
+    /** Creates a setup without rounds. */
+    public RunSetup(
+            RunId run,
+            ModelSpec model,
+            TrainSpec train,
+            int sequenceLength,
+            String init,
+            String checkpoints,
+            long checkpointEvery,
+            long validationSamples,
+            ObjectiveSpec objective,
+            int threads,
+            Arithmetic arithmetic) {
+        this(
+                run,
+                model,
+                train,
+                sequenceLength,
+                init,
+                checkpoints,
+                checkpointEvery,
+                validationSamples,
+                objective,
+                threads,
+                arithmetic,
+                List.of());
+    }
+
     /** Creates a setup with one thread per worker. */
     public RunSetup(
             RunId run,
@@ -137,7 +170,24 @@ public record RunSetup(
                 validationSamples,
                 objective,
                 threads,
-                newArithmetic);
+                newArithmetic,
+                roundSteps);
+    }
+
+    public RunSetup withRounds(List<Long> steps) {
+        return new RunSetup(
+                run,
+                model,
+                train,
+                sequenceLength,
+                init,
+                checkpoints,
+                checkpointEvery,
+                validationSamples,
+                objective,
+                threads,
+                arithmetic,
+                steps);
     }
 
     /** Returns a copy without the model's LoRA adapter. */
@@ -163,7 +213,8 @@ public record RunSetup(
                 validationSamples,
                 objective,
                 threads,
-                arithmetic);
+                arithmetic,
+                roundSteps);
     }
 
     /**

@@ -5,6 +5,7 @@ import java.util.function.LongPredicate;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.halving.Contender;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.model.IdleAdvice;
 import org.steelworks.core.model.ParameterTable;
@@ -63,6 +64,28 @@ public record RunAssignment(
     public RunAssignment withNewChapter(boolean requested) {
         return new RunAssignment(
                 setup, plan, workers, fence, otherMachines, requested, excludesFaulty, purpose, lastGeneration);
+    }
+
+    /**
+     * Returns a copy that halts at the point's next round. The workers' setup is the same in every round.
+     *
+     * @param contender null unless the job is in a sweep with halving
+     */
+    public RunAssignment asContender(Contender contender) {
+        if (contender == null) {
+            return this;
+        }
+        List<Long> steps = contender.point().schedule().steps(plan.lastStep());
+        return new RunAssignment(
+                setup.withRounds(steps),
+                plan.withRounds(steps, contender.haltStep(plan.lastStep())),
+                workers,
+                fence,
+                otherMachines,
+                newChapter,
+                excludesFaulty,
+                purpose,
+                lastGeneration);
     }
 
     /** Returns a copy that keeps its fingerprint and has no audits, because the ledger checks every step. */

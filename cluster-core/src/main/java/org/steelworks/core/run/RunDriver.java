@@ -727,7 +727,7 @@ final class RunDriver implements CoordinatorPort {
                 completed,
                 completed
                         ? new RunUpdate.Finished(step, stateMachine.departures().caveat())
-                        : new RunUpdate.Stopped(step),
+                        : new RunUpdate.Stopped(step, stateMachine.departures().haltValidation()),
                 Reason.NONE);
     }
 

@@ -94,7 +94,7 @@ class JobChangesTest {
     private JobScheduler.Submit submitWithLimit(long seconds) {
         JobOwner ada = new JobOwner("ada", 0, 0, "id", false, 90);
         return new JobScheduler.Submit(
-                "key", FINE_TUNING, "r.yaml", folder.toString(), dir, null, 0, ada, null, null, 0, seconds, null);
+                "key", FINE_TUNING, "r.yaml", folder.toString(), dir, null, 0, ada, null, null, 0, seconds, null, null);
     }
 
     // ---- submissions

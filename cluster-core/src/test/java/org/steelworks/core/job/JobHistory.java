@@ -6,6 +6,7 @@ import java.util.Random;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.RandomDeviceEvents;
 import org.steelworks.core.device.Trust;
+import org.steelworks.core.halving.SweepPoint;
 import org.steelworks.core.reason.Reason;
 
 /** Draws a journal's events one after another, a tenth of a second apart, and applies them to its table. */
@@ -68,7 +69,9 @@ final class JobHistory {
         return new TestJob(id)
                 .key(random.nextBoolean() ? "key-" + id : null)
                 .owner(new JobOwner(pick(List.of("ada", "bob")), 0, 0))
-                .submitted(table.fence(), nowMs);
+                .group("g")
+                .submitted(table.fence(), nowMs)
+                .completed(false, null, kind.equals("prepare") ? null : new SweepPoint("k", 2, 0, 8, 0, 8));
     }
 
     /** The events that a scheduler may write about a job in its present state. */
@@ -98,6 +101,8 @@ final class JobHistory {
                     launched,
                     new JobEvent.Stopped(fence, nowMs, id, job.step()),
                     new JobEvent.TimeLimited(fence, nowMs, id, small),
+                    new JobEvent.Scored(fence, nowMs, id, 1.0 / small),
+                    new JobEvent.Judged(fence, nowMs, id, small > 1, reason),
                     new JobEvent.Placed(fence, nowMs, id),
                     new JobEvent.KindChosen(fence, nowMs, id, kind),
                     new JobEvent.PriorityChanged(fence, nowMs, id, small),

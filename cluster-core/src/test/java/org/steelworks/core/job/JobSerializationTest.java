@@ -24,6 +24,8 @@ import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.device.Finding;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.halving.Contests;
+import org.steelworks.core.halving.SweepPoint;
 import org.steelworks.core.home.HomePaths;
 import org.steelworks.core.home.JobHome;
 import org.steelworks.core.id.JobId;
@@ -104,6 +106,8 @@ class JobSerializationTest {
                 new JobEvent.Narrowed(1, 2, "j", 3),
                 new JobEvent.Limited(1, 2, "j", 3),
                 new JobEvent.Paused(1, 2, "j", 3, ReasonCode.PAUSED_FOR_EARLIER.of("k")),
+                new JobEvent.Scored(1, 2, "j", Double.MAX_VALUE),
+                new JobEvent.Judged(1, 2, "j", false, ReasonCode.HALVING_DROPPED.of(1, 2, 3, 4, 2)),
                 new JobEvent.Placed(1, 2, "j"),
                 new JobEvent.Overtook(1, 2, "j", List.of("k")),
                 new JobEvent.TimeLimited(1, 2, "j", 3),
@@ -135,7 +139,18 @@ class JobSerializationTest {
                         1,
                         2,
                         List.of(new JobRecord(
-                                "j", 3, null, new JobRecord.Deletion(4, "d", "o", true, "n", List.of("own")), null)),
+                                "j",
+                                3,
+                                null,
+                                new JobRecord.Deletion(
+                                        4,
+                                        "d",
+                                        "o",
+                                        true,
+                                        "n",
+                                        List.of("own"),
+                                        new Contests.Entry("g", 7, new SweepPoint("s", 3, 1, 6, 0, 2))),
+                                null)),
                         JournalMark.EMPTY.begin(1, 2).advance(3),
                         5,
                         Recovery.at(2).with(Recovery.Kind.DELETIONS, List.of("j"))),

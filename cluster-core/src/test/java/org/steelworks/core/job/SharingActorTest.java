@@ -141,6 +141,7 @@ class SharingActorTest {
                         null,
                         0,
                         1,
+                        null,
                         replyTo)))
                 .job()
                 .id();

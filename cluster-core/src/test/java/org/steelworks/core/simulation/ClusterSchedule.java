@@ -2,9 +2,12 @@ package org.steelworks.core.simulation;
 
 import static org.steelworks.core.simulation.SimWorld.MS;
 
+import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.steelworks.core.halving.SweepPoint;
 import org.steelworks.core.schedule.Policy;
 
 /** A schedule in which several jobs share a cluster, and users make requests amid the faults. */
@@ -93,6 +96,42 @@ final class ClusterSchedule {
         job.mirrored = random.nextBoolean();
         world.kinds.onNewJob(job);
         return job;
+    }
+
+    /** Adds a sweep with halving. Requests and faults reach its points like other jobs, and one point may fail. */
+    ClusterSchedule withSweep() {
+        int settings = 3 + random.nextInt(2);
+        int seeds = 1 + random.nextInt(2);
+        int factor = 2 + random.nextInt(2);
+        int steps = 10 + random.nextInt(10);
+        List<SimJob> points = new ArrayList<>();
+        for (int index = 0; index < settings * seeds; index++) {
+            SweepPoint point = new SweepPoint("s", factor, index, settings * seeds, index / seeds, settings);
+            SimValues values = new SimValues(
+                    world.slots.size() + random.nextInt(3),
+                    1 + random.nextInt(3),
+                    steps,
+                    2,
+                    2 + random.nextInt(20),
+                    random.nextInt(12) == 0 ? 1 + random.nextInt(4) : 0,
+                    false);
+            SimJob job = new SimJob(world, values.withRounds(point.schedule().steps(steps)));
+            job.point = point;
+            job.maxWorkers = 1 + random.nextInt(world.slots.size());
+            job.replicas = 1 + random.nextInt(2);
+            job.priority = 1;
+            world.kinds.onNewJob(job);
+            points.add(job);
+        }
+        world.schedule(0, () -> submitInTurn(points));
+        return this;
+    }
+
+    private void submitInTurn(List<SimJob> jobs) {
+        if (!jobs.isEmpty()) {
+            world.user.submit(jobs.get(0));
+            world.when(() -> world.user.isAccepted(jobs.get(0)), () -> submitInTurn(jobs.subList(1, jobs.size())));
+        }
     }
 
     /** All workers have GPUs of one model. Cards change their slots, or are replaced. */

@@ -20,6 +20,7 @@ import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.halving.SweepPoint;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
@@ -42,7 +43,7 @@ public final class SimJob {
             """
             kind: pretrain
             model: {config: "%s"}
-            data: {train: [{path: shards}], sequence_length: 64}
+            data: {train: [{path: shards}], sequence_length: 64%s}
             train: {steps: 1, micro_batch: 1, global_batch: %d%s}
             cluster: {workers: {min: %d, max: %d}%s}
             """;
@@ -71,6 +72,9 @@ public final class SimJob {
 
     boolean skipNonFinite;
     boolean mirrored;
+
+    /** Null unless the job is in a sweep with halving. */
+    public SweepPoint point;
 
     /** Null unless the job records replies. */
     public SimEnvironment environment;
@@ -183,6 +187,7 @@ public final class SimJob {
     String recipe() {
         return RECIPE.formatted(
                 MODEL_CONFIG,
+                point == null ? "" : ", validation: [{path: held-out}]",
                 reference.leaves,
                 world.kinds.trainKeys(this),
                 minWorkers,
@@ -195,38 +200,39 @@ public final class SimJob {
         int[] elements = new int[reference.buckets];
         Arrays.fill(elements, 10);
         return new RunAssignment(
-                new RunSetup(
-                        new RunId(id.value()),
-                        spec.model().spec(),
-                        spec.train(),
-                        64,
-                        "",
-                        "",
-                        0,
-                        0,
-                        environment == null ? null : SimEnvironment.objective()),
-                new RunPlanSettings(
-                        reference.leaves,
-                        elements,
-                        reference.spec.units(),
-                        spec.cluster().minWorkers(),
-                        Integer.MAX_VALUE,
-                        replicas,
-                        reference.steps,
-                        reference.spec.weightsDigestEvery(),
-                        skipNonFinite,
-                        reference.spec.snapshotDue(),
-                        saveEveryNs,
-                        SimValues::combineDigests,
-                        devices.settings,
-                        null),
-                request.workers(),
-                request.fence(),
-                ClusterSpec.FingerprintMismatchPolicy.CHAPTER,
-                request.newChapter(),
-                world.sharedDevice.excludesFaulty,
-                request.repair() ? RunAssignment.Purpose.REPAIR : RunAssignment.Purpose.TRAIN,
-                request.lastGeneration());
+                        new RunSetup(
+                                new RunId(id.value()),
+                                spec.model().spec(),
+                                spec.train(),
+                                64,
+                                "",
+                                "",
+                                0,
+                                0,
+                                environment == null ? null : SimEnvironment.objective()),
+                        new RunPlanSettings(
+                                reference.leaves,
+                                elements,
+                                reference.spec.units(),
+                                spec.cluster().minWorkers(),
+                                Integer.MAX_VALUE,
+                                replicas,
+                                reference.steps,
+                                reference.spec.weightsDigestEvery(),
+                                skipNonFinite,
+                                reference.spec.snapshotDue(),
+                                saveEveryNs,
+                                SimValues::combineDigests,
+                                devices.settings,
+                                null),
+                        request.workers(),
+                        request.fence(),
+                        ClusterSpec.FingerprintMismatchPolicy.CHAPTER,
+                        request.newChapter(),
+                        world.sharedDevice.excludesFaulty,
+                        request.repair() ? RunAssignment.Purpose.REPAIR : RunAssignment.Purpose.TRAIN,
+                        request.lastGeneration())
+                .asContender(request.contender());
     }
 
     /** Takes another undisturbed run for the generations after the newest one. */

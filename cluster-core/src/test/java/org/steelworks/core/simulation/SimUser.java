@@ -16,6 +16,7 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * Sends requests to the scheduler. Like the command line, it repeats a request until it gets an answer.
@@ -64,6 +65,10 @@ public final class SimUser {
         return jobs.containsKey(job) ? jobs.get(job).view : null;
     }
 
+    boolean isAccepted(SimJob job) {
+        return jobs.containsKey(job) && (jobs.get(job).exists || jobs.get(job).finished);
+    }
+
     public int maxWorkers(SimJob job) {
         return jobs.get(job).maxWorkers;
     }
@@ -93,6 +98,11 @@ public final class SimUser {
                         name,
                         job.priority,
                         null,
+                        null,
+                        job.point == null ? null : "sweep",
+                        0,
+                        0,
+                        job.point,
                         replyTo),
                 answer -> {
                     world.observe(each -> each.onSubmissionAnswered(job, answer));
@@ -289,6 +299,7 @@ public final class SimUser {
 
     private void onEnded(SimJob job, Acknowledged known, JobView view) {
         world.observe(each -> each.onEnded(job, view));
+        world.countIf(view.cause().is(ReasonCode.HALVING_DROPPED), Situation.POINT_DROPPED);
         boolean failed = view.state() == JobState.FAILED;
         if (view.state() == JobState.SUCCEEDED) {
             known.finished = true;

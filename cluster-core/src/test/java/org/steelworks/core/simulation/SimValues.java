@@ -89,6 +89,22 @@ public final class SimValues {
         return new UpdateUnits(buckets, continuing);
     }
 
+    /** Returns a copy that also validates and saves these steps. */
+    SimValues withRounds(List<Long> rounds) {
+        StepSpec next = new StepSpec(
+                leaves,
+                spec.units(),
+                spec.perToken(),
+                spec.gradClip(),
+                spec.learningRate(),
+                spec.weightsDigestEvery(),
+                spec.snapshotDue().or(rounds::contains),
+                spec.validationDue().or(rounds::contains),
+                spec.validationBatches(),
+                spec.digestFold());
+        return new SimValues(next, steps, nonFiniteStep, bf16, dataChangeSteps, chapterStartSteps, replies);
+    }
+
     /** Returns a copy whose data changes after {@code step}. */
     SimValues withDataChangeAfter(long step) {
         List<Long> updatedSteps = new ArrayList<>(dataChangeSteps);

@@ -42,6 +42,7 @@ enum Situation {
     STOP,
     SHUTDOWN,
     PAUSE,
+    POINT_DROPPED,
     /** A scheduler started while the previous one was still alive. */
     TAKEOVER,
     /** The journal refused a write of the previous scheduler, or of one of its coordinators. */

@@ -1,6 +1,7 @@
 package org.steelworks.gpu.train;
 
 import java.util.Arrays;
+import java.util.function.LongPredicate;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.protocol.RunSetup;
@@ -15,7 +16,8 @@ public final class StepSpecs {
 
     public static StepSpec of(RunSetup setup, BucketPlan buckets) {
         LearningRateSchedule schedule = LearningRateSchedule.of(setup.train());
-        long lastStep = setup.train().steps();
+        LongPredicate endsStage =
+                step -> step == setup.train().steps() || setup.roundSteps().contains(step);
         long checkpointEvery = setup.checkpointEvery();
         long validateEvery = setup.train().validateEvery();
         boolean validates = setup.validationBatches() > 0 && validateEvery > 0;
@@ -26,8 +28,8 @@ public final class StepSpecs {
                 setup.train().optimizer().gradClip(),
                 step -> schedule.rate(step - 1),
                 RunPlanSettings.WEIGHTS_DIGEST_EVERY,
-                step -> step == lastStep || step % checkpointEvery == 0,
-                step -> validates && (step == lastStep || step % validateEvery == 0),
+                step -> endsStage.test(step) || step % checkpointEvery == 0,
+                step -> validates && (endsStage.test(step) || step % validateEvery == 0),
                 setup.validationBatches(),
                 parts -> Digest128.combine(Arrays.asList(parts)));
     }

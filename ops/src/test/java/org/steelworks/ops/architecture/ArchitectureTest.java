@@ -54,6 +54,7 @@ class ArchitectureTest {
         "org.steelworks.core.run.balance..",
         "org.steelworks.core.step..",
         "org.steelworks.core.schedule..",
+        "org.steelworks.core.halving..",
         "org.steelworks.core.frame..",
         "org.steelworks.data.document..",
         "org.steelworks.data.clean",

@@ -54,6 +54,15 @@ public enum ReasonCode {
     PAUSED_FOR_PRIORITY("the job is paused for {0}, which has priority {1}"),
     PAUSED_FOR_EARLIER("the job is paused for {0}, which it overtook"),
     PAUSED("the run is paused for another job, and resumes from this step by itself"),
+    HALVING_HALT("the run has reached a round of its sweep, and resumes from this step if the round keeps it"),
+    HALVING_UNSCORED(
+            "the sweep needs the validation of step {0}, and the run has none at its step {1}: check its validation data, or resume the job to train it to its end"),
+    HALVING_ROUND("the job has reached round {0} of {1} of its sweep"),
+    HALVING_WAITS("it waits for {0:other point}"),
+    HALVING_INCOMPLETE("the sweep lacks {0:point}: repeat its steel submit with --key {1}, or stop and resume this job"
+            + " to train it to its end"),
+    HALVING_KEPT("kept in round {0} of {1}: its setting ranked {2} of {3}, and the sweep kept {4}"),
+    HALVING_DROPPED("dropped in round {0} of {1}: its setting ranked {2} of {3}, and the sweep kept {4}"),
     FILES_DELETED("the job was deleted with its files"),
     STOP_SAVES("the job saves a checkpoint first"),
     TIME_LIMIT("the time limit of {0} is used up: to continue, resume job {1} with a higher --time-limit"),

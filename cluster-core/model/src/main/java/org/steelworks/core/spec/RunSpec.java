@@ -75,6 +75,17 @@ public sealed interface RunSpec {
             return RunTraits.of(objective, train);
         }
 
+        public boolean hasValidationData() {
+            boolean hasExamples = kind().isFineTuning()
+                    && (examples.validationShare() > 0 || !examples.validation().isEmpty());
+            return hasExamples || !data.validation().isEmpty();
+        }
+
+        /** Whether the run has validation data, and uses it. */
+        public boolean validates() {
+            return hasValidationData() && train.validateEvery() > 0 && train.validateBatches() > 0;
+        }
+
         /** The path of the run's teacher. Empty if it has none, or if a pipeline's stage has yet to train it. */
         public Optional<String> teacherPath() {
             return train.distill().map(DistillSpec::source).filter(source -> DistillSpec.stageOf(source)

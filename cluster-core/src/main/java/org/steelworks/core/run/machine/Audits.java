@@ -183,7 +183,7 @@ final class Audits {
         return settings.enabled()
                 && generations.plan() != null
                 && generations.size() > 1
-                && decidedStep < run.lastStep();
+                && decidedStep < run.haltStep();
     }
 
     void holdUntilAudited(Member member, Reason reason) {

@@ -150,7 +150,7 @@ public final class CoordinatorRecovery {
         if (run.pendingData.position().generation() > run.generations.number()) {
             // A data change became durable but its generation did not, so steps decided since then are invalid.
             return Optional.of(ReasonCode.DATA_CHANGED.of());
-        } else if (lastStep < run.settings.lastStep()) {
+        } else if (lastStep < run.settings.haltStep()) {
             return Optional.of(ReasonCode.SHUTDOWN_INTERRUPTED.of());
         } else if (run.pendingData.hasFeedMoved()) {
             return Optional.of(ReasonCode.FEED_MOVED.of());

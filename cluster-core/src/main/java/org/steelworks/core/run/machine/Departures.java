@@ -1,5 +1,7 @@
 package org.steelworks.core.run.machine;
 
+import java.util.OptionalDouble;
+import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -10,6 +12,7 @@ import org.steelworks.core.run.machine.RunNotice.Type;
 public final class Departures {
 
     private final CoordinatorParts run;
+    private OptionalDouble haltValidation = OptionalDouble.empty();
 
     Departures(CoordinatorParts run) {
         this.run = run;
@@ -145,11 +148,41 @@ public final class Departures {
         }
         long step = run.generations.plan().lastStep();
         boolean completed = step >= run.settings.lastStep() && !run.recorder.lacksValidation(step);
-        if (completed || run.stopIntent.isEnding()) {
+        if (hasReachedHalt(run.generations.plan())) {
+            halt(step, nowNs);
+        } else if (completed || run.stopIntent.isEnding()) {
             end(step, completed, nowNs);
         } else {
             run.changes.begin(ReasonCode.TRAINING_RESUMES.of(step), nowNs);
         }
+    }
+
+    /** A generation that skips validation has no score, and a run that fails or is stopped needs none. */
+    private boolean hasReachedHalt(GenerationPlan plan) {
+        return run.settings.haltsAt(plan.lastStep())
+                && plan.validation() != GenerationPlan.BaseValidation.SKIP
+                && !run.stopIntent.isFailing()
+                && !run.stopIntent.reason().is(ReasonCode.STOP_REQUESTED);
+    }
+
+    private void halt(long step, long nowNs) {
+        if (run.rollbacks.deferred() != null) {
+            run.verdicts.rollBack(run.rollbacks.deferred(), nowNs);
+            return;
+        }
+        Double validation = run.lastStepReports.meanValidationLoss();
+        if (validation == null) {
+            fail(ReasonCode.HALVING_UNSCORED.of(run.settings.haltStep(), step));
+            return;
+        }
+        haltValidation = OptionalDouble.of(validation);
+        close(Type.ENDED, step, ReasonCode.HALVING_HALT.of());
+        run.port.ended(step, false);
+    }
+
+    /** The validation loss or reward of a run that has halted for its sweep. It may be NaN. Empty for any other run. */
+    public OptionalDouble haltValidation() {
+        return haltValidation;
     }
 
     void end(long step, boolean completed, long nowNs) {

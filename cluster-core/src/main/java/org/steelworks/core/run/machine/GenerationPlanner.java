@@ -182,7 +182,7 @@ final class GenerationPlanner {
         run.workers.expectStateTransfers(recovery.membersNeedingCopies(generation));
         BaseValidation validation = baseValidation(base);
         long lastStep = validation == BaseValidation.AS_DUE
-                ? run.settings.lastStep()
+                ? Math.max(run.settings.haltStep(), Math.min(base.step(), run.settings.lastStep()))
                 : Math.min(base.step(), run.settings.lastStep());
         CheckpointScheduler.SavePlan savePlan = run.saves.plan(generation, base, heldBuckets, lastStep);
         run.pendingData.feedMoved(false);
@@ -253,12 +253,17 @@ final class GenerationPlanner {
         return plan.holders();
     }
 
-    /** A run that is ending skips validation. On resume, a dedicated generation runs the skipped validation. */
+    /**
+     * A run that is ending skips validation. On resume, a dedicated generation runs the skipped validation. A run that
+     * starts at its halt validates again, because the members' result is its score.
+     */
     private BaseValidation baseValidation(Base base) {
         if (run.stopIntent.isEnding()) {
             return BaseValidation.SKIP;
         }
-        return run.recorder.lacksValidation(base.step()) ? BaseValidation.MAKE_UP : BaseValidation.AS_DUE;
+        return run.recorder.lacksValidation(base.step()) || run.settings.haltsAt(base.step())
+                ? BaseValidation.MAKE_UP
+                : BaseValidation.AS_DUE;
     }
 
     // ---- non-finite steps

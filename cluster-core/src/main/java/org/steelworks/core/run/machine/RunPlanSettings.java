@@ -1,6 +1,7 @@
 package org.steelworks.core.run.machine;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import org.steelworks.core.bucket.UpdateUnits;
@@ -23,6 +24,7 @@ import org.steelworks.core.model.IdleAdvice;
  * @param saveEveryNs the time between timed checkpoints, or 0 to disable them
  * @param digestFold combines bucket digests in bucket order
  * @param idleAdvice null for a run on CPUs
+ * @param haltStep the step after which the run ends for a round of its sweep, or else {@code lastStep}
  */
 public record RunPlanSettings(
         int leaves,
@@ -38,19 +40,30 @@ public record RunPlanSettings(
         long saveEveryNs,
         Function<Digest128[], Digest128> digestFold,
         AuditSettings audit,
-        IdleAdvice idleAdvice) {
+        IdleAdvice idleAdvice,
+        long haltStep) {
     /**
      * The steps between weight digests. It is the same for all runs, so that a ledger does not depend on what wrote it.
      */
     public static final int WEIGHTS_DIGEST_EVERY = 10;
 
-    /** Size of the weights and the two moments, all in fp32. */
-    long stateBytes() {
-        return 3L * Float.BYTES * Arrays.stream(bucketElements).asLongStream().sum();
-    }
-
-    public RunPlanSettings withoutAudits() {
-        return new RunPlanSettings(
+    /** Creates the settings of a run that does not halt. */
+    public RunPlanSettings(
+            int leaves,
+            int[] bucketElements,
+            UpdateUnits units,
+            int minWorkers,
+            int maxWorkers,
+            int replicas,
+            long lastStep,
+            int weightsDigestEvery,
+            boolean skipNonFinite,
+            LongPredicate snapshotDue,
+            long saveEveryNs,
+            Function<Digest128[], Digest128> digestFold,
+            AuditSettings audit,
+            IdleAdvice idleAdvice) {
+        this(
                 leaves,
                 bucketElements,
                 units,
@@ -63,7 +76,46 @@ public record RunPlanSettings(
                 snapshotDue,
                 saveEveryNs,
                 digestFold,
-                AuditSettings.OFF,
-                idleAdvice);
+                audit,
+                idleAdvice,
+                lastStep);
+    }
+
+    /** Whether a run that has reached this step must halt before its last one. */
+    boolean haltsAt(long step) {
+        return step >= haltStep && step < lastStep;
+    }
+
+    /** @param roundSteps see {@code RunSetup} */
+    public RunPlanSettings withRounds(List<Long> roundSteps, long nextHaltStep) {
+        return with(snapshotDue.or(roundSteps::contains), audit, nextHaltStep);
+    }
+
+    /** Size of the weights and the two moments, all in fp32. */
+    long stateBytes() {
+        return 3L * Float.BYTES * Arrays.stream(bucketElements).asLongStream().sum();
+    }
+
+    public RunPlanSettings withoutAudits() {
+        return with(snapshotDue, AuditSettings.OFF, haltStep);
+    }
+
+    private RunPlanSettings with(LongPredicate newSnapshotDue, AuditSettings newAudit, long newHaltStep) {
+        return new RunPlanSettings(
+                leaves,
+                bucketElements,
+                units,
+                minWorkers,
+                maxWorkers,
+                replicas,
+                lastStep,
+                weightsDigestEvery,
+                skipNonFinite,
+                newSnapshotDue,
+                saveEveryNs,
+                digestFold,
+                newAudit,
+                idleAdvice,
+                newHaltStep);
     }
 }

@@ -56,6 +56,10 @@ final class HigherPriorityStartsFirst implements Invariant {
             minimums.merge(scaled.job(), scaled.workers(), Math::min);
         } else if (event instanceof JobEvent.Paused paused) {
             waiting.add(paused.job());
+        } else if (event instanceof JobEvent.Scored scored) {
+            waiting.remove(scored.job());
+        } else if (event instanceof JobEvent.Judged judged && judged.kept()) {
+            waiting.add(judged.job());
         } else if (event instanceof JobEvent.Resumed resumed) {
             waiting.add(resumed.job());
         } else if (event instanceof JobEvent.Stopped stopped) {

@@ -51,6 +51,7 @@ public interface Invariant {
                 new NoWorkerIdles(),
                 new JobStaysWithinItsMaximum(),
                 new HigherPriorityStartsFirst(),
+                new SweepsKeepTheSamePoints(),
                 new JobsGetTheirKind(),
                 new OnlyFaultsAreBlamed(),
                 new WrongDeviceIsExcluded(),

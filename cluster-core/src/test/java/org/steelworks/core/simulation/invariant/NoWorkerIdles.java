@@ -77,6 +77,7 @@ final class NoWorkerIdles implements Invariant {
         return view != null
                 && !view.state().ended()
                 && !awaitsHolders(job)
+                && !view.cause().is(ReasonCode.HALVING_ROUND)
                 && !(view.state().active() && job.files != null && !job.files.isOpen() && !job.files.isAbandoned());
     }
 

@@ -4,10 +4,11 @@ import org.jspecify.annotations.Nullable;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.simulation.SimJob;
 import org.steelworks.core.simulation.SimUser;
 
-/** An acknowledged request is never lost, and a job does not stop or start again without one. */
+/** An acknowledged request is never lost, and a job does not stop or start again without one, unless its sweep drops it. */
 final class RequestsAreKept implements Invariant {
     @Override
     public void onSubmissionAnswered(SimJob job, JobAnswer answer) {
@@ -34,6 +35,8 @@ final class RequestsAreKept implements Invariant {
         require(
                 !known.stopped || state.ended() || state == JobState.STOPPING,
                 () -> job.id + " was stopped, and is " + state);
-        require(known.stopped || state != JobState.STOPPED, () -> job.id + " has stopped without a request");
+        require(
+                known.stopped || state != JobState.STOPPED || view.cause().is(ReasonCode.HALVING_DROPPED),
+                () -> job.id + " has stopped without a request");
     }
 }

@@ -97,10 +97,21 @@ public final class SubmitCommand implements Callable<Integer> {
                             + " points. The jobs form the group --name, and get numbered folders inside --dir. --follow then works like steel wait.")
     private List<String> sweep = new ArrayList<>();
 
+    @Option(
+            names = "--halving",
+            paramLabel = "N",
+            description =
+                    "With --sweep: in each of a few rounds, keep the best 1/N of the settings by their validation, and stop the others. Seeds of one setting are judged together.")
+    private Integer halving;
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (!sweep.isEmpty()) {
             return submitSweep();
+        }
+        if (halving != null) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE, "--halving compares the points of a sweep: add --sweep KEY=A,B");
         }
         Recipe resolved = dir == null ? recipe.read() : RecipeOptions.forResume(recipe.read(dir), dir);
         HubRecipes.warnIfNotOnHub(spec, resolved);
@@ -135,6 +146,7 @@ public final class SubmitCommand implements Callable<Integer> {
     private int submitSweep() throws IOException, InterruptedException {
         List<Sweep.Point> points =
                 Sweep.points(sweep, overrides -> uploads.requireFit(recipe.readWith(overrides), null));
+        HalvingPlan plan = halving == null ? null : HalvingPlan.of(halving, points);
         ApiClient client = cluster.client();
         List<String> ids = new Sweep(
                         spec,
@@ -142,7 +154,8 @@ public final class SubmitCommand implements Callable<Integer> {
                         priority,
                         timeLimit,
                         key != null ? key : UUID.randomUUID().toString(),
-                        dir)
+                        dir,
+                        plan)
                 .submit(client, uploads, points);
         return follow ? WaitCommand.await(client, ids, spec.commandLine().getErr()) : 0;
     }

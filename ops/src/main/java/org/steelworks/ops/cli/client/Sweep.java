@@ -16,12 +16,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import org.steelworks.core.json.Mappers;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.recipe.RecipeWarnings;
 import org.steelworks.ops.cli.recipe.TimeLimitOption;
-import org.steelworks.ops.run.finetune.Workload;
 import org.steelworks.ops.run.history.RecipeColumns;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -30,8 +30,16 @@ import picocli.CommandLine.Model.CommandSpec;
  *
  * @param key makes the submissions idempotent, so that the same command completes an interrupted sweep
  * @param dir the parent of the jobs' folders, or null
+ * @param halving null if every point runs to its end
  */
-record Sweep(CommandSpec command, String name, int priority, TimeLimitOption timeLimit, String key, Path dir) {
+record Sweep(
+        CommandSpec command,
+        String name,
+        int priority,
+        TimeLimitOption timeLimit,
+        String key,
+        Path dir,
+        HalvingPlan halving) {
     private static final int MAX_NAME_LENGTH = 200;
 
     /** Two runs cannot share these places. */
@@ -117,15 +125,16 @@ record Sweep(CommandSpec command, String name, int priority, TimeLimitOption tim
             notes.add("warning: without validation, runs are ranked by their last training batch, which is noisy;"
                     + " set data.validation, and keep train.validate_every above 0");
         }
+        if (halving != null) {
+            notes.add(halving.describe());
+        }
         notes.add("steel jobs --group lists each job's values and results. The group is named: " + name);
         notes.forEach(command.commandLine().getErr()::println);
         return ids;
     }
 
     private static boolean lacksValidation(Recipe recipe) {
-        return recipe.spec().kind().trains()
-                && (recipe.training().train().validateEvery() == 0
-                        || Workload.full(recipe.training()).validationBatches() == 0);
+        return recipe.spec().kind().trains() && !recipe.training().validates();
     }
 
     private static List<String> warnings(Recipe recipe) {
@@ -143,6 +152,9 @@ record Sweep(CommandSpec command, String name, int priority, TimeLimitOption tim
                 .put("group", name)
                 .put("priority", priority);
         timeLimit.addTo(body);
+        if (halving != null) {
+            body.set("halving", Mappers.JSON.valueToTree(halving.point(key, index)));
+        }
         return dir == null
                 ? body
                 : body.put(

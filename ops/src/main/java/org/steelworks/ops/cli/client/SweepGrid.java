@@ -8,11 +8,12 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.steelworks.core.halving.SweepPoint;
 import org.steelworks.ops.cli.console.CommandFailure;
 
 /** Expands the {@code --sweep} options into the points of their grid. */
 final class SweepGrid {
-    static final int MAX_POINTS = 256;
+    static final int MAX_POINTS = SweepPoint.MAX_POINTS;
 
     private static final Pattern TOKEN =
             Pattern.compile("(?<!\\w)(?:\"(?:[^\"\\\\]|\\\\.)*+\"|'(?:[^']|'')*+')|[\\[\\]{},]");

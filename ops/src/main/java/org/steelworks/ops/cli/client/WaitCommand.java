@@ -6,7 +6,9 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.run.files.ReasonJson;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -15,7 +17,8 @@ import picocli.CommandLine.Spec;
 /** {@code steel wait}. */
 @Command(
         name = "wait",
-        description = "Wait until jobs have ended. Exits with code 0 only if all of them succeeded.",
+        description =
+                "Wait until jobs have ended. Exits with code 0 only if each of them succeeded, or was dropped by --halving.",
         mixinStandardHelpOptions = true)
 public final class WaitCommand implements Callable<Integer> {
     private static final long POLL_INTERVAL_MS = 500;
@@ -45,11 +48,13 @@ public final class WaitCommand implements Callable<Integer> {
                 job = outage.call(() -> client.job(id));
             }
             String state = job.path("state").asText();
+            boolean dropped = ReasonJson.read(job).is(ReasonCode.HALVING_DROPPED);
             err.println("Job " + id + " " + state
+                    + (dropped ? " at step " + job.path("step").asLong() : "")
                     + (job.path("reason").asText().isEmpty() ? "" : ": " + ClusterTable.text(job, "reason")));
             JobWarnings.printEvents(client, job, err);
             JobWarnings.print(client, job, err);
-            exitCode = state.equals("succeeded") ? exitCode : CommandFailure.FAILED;
+            exitCode = state.equals("succeeded") || dropped ? exitCode : CommandFailure.FAILED;
         }
         return exitCode;
     }

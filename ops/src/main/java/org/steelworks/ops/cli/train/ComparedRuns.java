@@ -9,11 +9,13 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.steelworks.core.device.Trust;
+import org.steelworks.core.halving.HalvingRule;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.cli.client.ApiClient;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.run.curves.MetricsHistory;
 import org.steelworks.ops.run.curves.StepMetrics;
+import org.steelworks.ops.run.files.ReasonJson;
 import org.steelworks.ops.run.files.RunEnd;
 import org.steelworks.ops.run.history.Ranking;
 import org.steelworks.ops.run.history.RecipeColumns;
@@ -25,8 +27,11 @@ import org.steelworks.ops.run.trust.TrustText;
 /** The runs of {@code steel compare}. Jobs of a cluster come without their ledgers. */
 record ComparedRuns(
         List<String> names, List<List<StepMetrics>> steps, RunComparison comparison, List<Standing> standings) {
-    /** @param warning about a doubtful run, otherwise empty */
-    record Standing(boolean failed, Trust trust, Optional<String> warning) {
+    /**
+     * @param warning about a doubtful run, otherwise empty
+     * @param droppedIn the round in which halving stopped the run, or null
+     */
+    record Standing(boolean failed, Trust trust, Optional<String> warning, Integer droppedIn) {
         /** Says in one word why the run has no rank, or returns null if it has one. */
         String flaw() {
             return failed ? "failed" : trust.isDoubtful() ? trust.state().key() : null;
@@ -40,10 +45,12 @@ record ComparedRuns(
         List<Standing> standings = new ArrayList<>();
         for (Path run : runs) {
             Trust trust = ModelTrust.at(run, Long.MAX_VALUE);
+            JsonNode lastEvent = RunEnd.lastEvent(run);
             standings.add(new Standing(
-                    RunEnd.lastEvent(run).path("type").asText().equals("failed"),
+                    lastEvent.path("type").asText().equals("failed"),
                     trust,
-                    TrustText.warning(run, trust)));
+                    TrustText.warning(run, trust),
+                    HalvingRule.droppedIn(ReasonJson.read(lastEvent))));
             MetricsHistory history = new MetricsHistory(run.resolve("metrics.jsonl"));
             history.refresh();
             steps.add(history.points());
@@ -64,8 +71,11 @@ record ComparedRuns(
             }
             steps.add(client.metrics(id));
             Trust trust = TrustJson.read(job);
-            standings.add(
-                    new Standing(job.path("state").asText().equals("failed"), trust, TrustText.jobWarning(id, trust)));
+            standings.add(new Standing(
+                    job.path("state").asText().equals("failed"),
+                    trust,
+                    TrustText.jobWarning(id, trust),
+                    HalvingRule.droppedIn(ReasonJson.read(job))));
         }
         return new ComparedRuns(
                 ids,

@@ -3,8 +3,10 @@ package org.steelworks.ops.cli.train;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.PrintWriter;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.steelworks.core.json.Mappers;
 import org.steelworks.ops.cli.client.ClusterTable;
@@ -15,14 +17,21 @@ import org.steelworks.ops.run.trust.TrustJson;
 /** Presents a ranking of named runs. */
 record RankingReport(Ranking ranking, List<String> names, List<ComparedRuns.Standing> standings) {
     void print(PrintWriter out) {
-        ClusterTable runs = new ClusterTable(cells(ranking.keys().keySet(), "rank", "run", ranking.metric(), "step"));
+        Map<String, List<String>> columns = new LinkedHashMap<>();
+        if (standings.stream().anyMatch(run -> run.droppedIn() != null)) {
+            columns.put(
+                    "dropped",
+                    standings.stream()
+                            .map(run -> run.droppedIn() == null ? null : "round " + run.droppedIn())
+                            .toList());
+        }
+        columns.putAll(ranking.keys());
+        ClusterTable runs = new ClusterTable(cells(columns.keySet(), "rank", "run", ranking.metric(), "step"));
         int rank = 0;
         for (int run : ranking.order()) {
             LineChart.Point last = ranking.last().get(run);
             runs.row(cells(
-                    ranking.keys().values().stream()
-                            .map(values -> values.get(run))
-                            .toList(),
+                    columns.values().stream().map(values -> values.get(run)).toList(),
                     last == null || ranking.unranked().contains(run)
                             ? standings.get(run).flaw()
                             : Integer.toString(++rank),
@@ -59,6 +68,7 @@ record RankingReport(Ranking ranking, List<String> names, List<ComparedRuns.Stan
         ranking.order().stream().map(names::get).forEach(json.putArray("ranking")::add);
         ranking.unranked().stream().sorted().map(names::get).forEach(json.putArray("unranked")::add);
         standings.stream().map(run -> TrustJson.of(run.trust())).forEach(json.putArray(TrustJson.FIELD)::add);
+        standings.stream().map(ComparedRuns.Standing::droppedIn).forEach(json.putArray("dropped_in_round")::add);
         json.set("means", Mappers.JSON.valueToTree(ranking.means()));
     }
 }

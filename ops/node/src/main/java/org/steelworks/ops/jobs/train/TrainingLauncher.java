@@ -577,6 +577,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         RunFolder folder =
                 dataState.folder(run, request.dir(), opened.identity().recipe(), request.fence());
         RunAssignment assignment = assignment(spec, folder, dataState.validationSamples())
+                .asContender(request.contender())
                 .withNewChapter(newChapter)
                 .withExclusions(excludesFaulty)
                 .withPurpose(request.repair() ? RunAssignment.Purpose.REPAIR : RunAssignment.Purpose.TRAIN);

@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.steelworks.core.halving.HalvingRule;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.job.LeadingMetric;
@@ -103,6 +104,13 @@ record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest r
                 i -> jobCell(jobs.get(i), charted.indexOf(jobs.get(i)))));
         columns.add(new Column(
                 "state", words.translate("col.state"), i -> jobs.get(i).state().name(), i -> words.badge(jobs.get(i))));
+        if (jobs.stream().anyMatch(job -> HalvingRule.droppedIn(job.cause()) != null)) {
+            columns.add(new Column(
+                    "dropped",
+                    words.translate("group.dropped"),
+                    i -> Objects.toString(HalvingRule.droppedIn(jobs.get(i).cause()), null),
+                    i -> droppedCell(jobs.get(i))));
+        }
         ranking.keys()
                 .forEach((key, values) -> columns.add(new Column(key, key, values::get, i -> code(values.get(i)))));
         columns.add(new Column(
@@ -129,6 +137,11 @@ record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest r
         }
         return cell.element("a", job.id().value(), "href", "/ui/runs/" + job.id())
                 .toString();
+    }
+
+    private String droppedCell(JobView job) {
+        Integer round = HalvingRule.droppedIn(job.cause());
+        return round == null ? "–" : Sections.text(words.translate("group.round", round, Words.count(job.step())));
     }
 
     private static String code(String value) {

@@ -96,7 +96,8 @@ public final class HistoryRoutes {
                                 call.principal().owner(),
                                 null,
                                 0,
-                                0)))
+                                0,
+                                null)))
                 .thenComposeAsync(submission -> submit.submit(call, submission), blocking);
     }
 

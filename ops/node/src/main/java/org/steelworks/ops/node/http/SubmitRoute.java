@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.http;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,6 +16,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.halving.SweepPoint;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobOwner;
@@ -30,7 +32,9 @@ import org.steelworks.ops.node.access.AllowedRecipe;
 record SubmitRoute(
         JobClient jobs, Path nodeDir, RecipeCheck check, AccessGuard confinement, Executor blockingExecutor) {
     private static final Set<String> FIELDS =
-            Set.of("recipe", "folder", "dir", "name", "priority", "group", "trial", JsonBody.TIME_LIMIT);
+            Set.of("recipe", "folder", "dir", "name", "priority", "group", "trial", "halving", JsonBody.TIME_LIMIT);
+    private static final List<String> POINT_FIELDS =
+            List.of("sweep", "factor", "index", "points", "setting", "settings");
     private static final int MAX_TRIAL_JOBS = 10_000;
 
     /** A submit may wait for several child processes. Clients wait for 60 s. */
@@ -48,7 +52,8 @@ record SubmitRoute(
             JobOwner owner,
             String group,
             int trialJobs,
-            long timeLimitSeconds) {
+            long timeLimitSeconds,
+            SweepPoint halving) {
         AllowedRecipe unrestricted() {
             return new AllowedRecipe(folder, null);
         }
@@ -67,6 +72,7 @@ record SubmitRoute(
                     group,
                     trialJobs,
                     timeLimitSeconds,
+                    halving,
                     replyTo);
         }
     }
@@ -95,13 +101,44 @@ record SubmitRoute(
             throw JsonBody.malformed(
                     "the field trial is " + trialJobs, "Give a number of jobs from 0 to " + MAX_TRIAL_JOBS);
         }
+        SweepPoint halving = sweepPoint(body.path("halving"));
         CompletionStage<String> text = isText
                 ? CompletableFuture.completedFuture(recipe)
                 : confinement.check(call, () -> recipeText(file), access -> access.recipeText(file));
         return text.thenCompose(recipeText -> submit(
                 call,
                 new Request(
-                        key, recipeText, recipeName, base, dir, name, priority, owner, group, trialJobs, timeLimit)));
+                        key,
+                        recipeText,
+                        recipeName,
+                        base,
+                        dir,
+                        name,
+                        priority,
+                        owner,
+                        group,
+                        trialJobs,
+                        timeLimit,
+                        halving)));
+    }
+
+    /** Returns null if the field is absent. The scheduler checks the values. */
+    private static SweepPoint sweepPoint(JsonNode field) {
+        if (field.isMissingNode() || field.isNull()) {
+            return null;
+        }
+        if (!field.path("sweep").isTextual()) {
+            throw JsonBody.malformed(
+                    "the field halving is not an object with the string sweep", "Give all of " + POINT_FIELDS);
+        }
+        JsonBody point = new JsonBody(field).rejectUnknownFields(Set.copyOf(POINT_FIELDS));
+        return new SweepPoint(
+                point.text("sweep"),
+                point.integer("factor"),
+                point.integer("index"),
+                point.integer("points"),
+                point.integer("setting"),
+                point.integer("settings"));
     }
 
     /**

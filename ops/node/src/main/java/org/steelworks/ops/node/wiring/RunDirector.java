@@ -22,7 +22,7 @@ import org.steelworks.core.job.RecipeSource;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunLauncher;
 import org.steelworks.core.job.RunRequest;
-import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.ops.jobs.eval.EvalJob;
@@ -132,21 +132,17 @@ record RunDirector(
     }
 
     @Override
-    public void stoppedWhilePaused(JobId job, Path dir, long fence) {
-        Daemons.start("steel-job-end", () -> noteEnd(job, dir, fence));
+    public void stoppedWhilePaused(JobId job, Path dir, long fence, Reason cause) {
+        Daemons.start("steel-job-end", () -> noteEnd(job, dir, fence, cause));
     }
 
-    private void noteEnd(JobId job, Path dir, long fence) {
+    private void noteEnd(JobId job, Path dir, long fence, Reason cause) {
         if (Files.exists(dir.resolve(RunLog.FILE))) {
             try (JobEventWriter events = JobEventWriter.open(dir, fence)) {
                 new RunLog(dir, services.clock())
                         .andThen(events)
                         .accept(new RunObservation.JobNotice(
-                                new RunId(job.value()),
-                                services.clock().instant(),
-                                "ended",
-                                "",
-                                ReasonCode.STOP_REQUESTED.of()));
+                                new RunId(job.value()), services.clock().instant(), "ended", "", cause));
             } catch (IOException e) {
                 LoggerFactory.getLogger(RunDirector.class)
                         .warn(

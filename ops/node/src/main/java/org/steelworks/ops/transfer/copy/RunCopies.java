@@ -105,7 +105,8 @@ public final class RunCopies {
                 setup.validationSamples(),
                 setup.objective(),
                 setup.threads(),
-                setup.arithmetic());
+                setup.arithmetic(),
+                setup.roundSteps());
     }
 
     /** Registers a worker as a user of the run's copies. */

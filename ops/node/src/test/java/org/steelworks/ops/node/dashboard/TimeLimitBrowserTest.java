@@ -47,6 +47,7 @@ class TimeLimitBrowserTest {
                     null,
                     0,
                     2,
+                    null,
                     server.system().ignoreRef()));
             RunRequest run = server.nextRun();
             Awaitility.await().atMost(1, TimeUnit.MINUTES).until(() -> server.commands.contains(new RunCommand.Stop()));

@@ -20,7 +20,7 @@ final class RunEndRule {
      * @param idleTime the time since its last step or event, or zero if a coordinator holds its folder
      */
     static Optional<String> endReason(String type, Reason reason, Duration idleTime) {
-        if (reason.is(ReasonCode.PAUSED)) {
+        if (reason.is(ReasonCode.PAUSED) || reason.is(ReasonCode.HALVING_HALT)) {
             return Optional.empty();
         }
         boolean suspended = reason.is(ReasonCode.SUSPENDED);

@@ -57,7 +57,7 @@ public record Workload(
                 length,
                 length,
                 length,
-                validates(run) ? run.train().validateBatches() : 0,
+                run.hasValidationData() ? run.train().validateBatches() : 0,
                 run.kind().readsPromptsOnly() ? grpoFractions(run, length) : ComputedFractions.ALL,
                 List.of(),
                 onPolicy(run)
@@ -179,13 +179,6 @@ public record Workload(
                 answers,
                 examples,
                 arithmetic);
-    }
-
-    private static boolean validates(RunSpec.Training run) {
-        boolean hasValidationExamples = run.kind().isFineTuning()
-                && (run.examples().validationShare() > 0
-                        || !run.examples().validation().isEmpty());
-        return hasValidationExamples || !run.data().validation().isEmpty();
     }
 
     private static long steps(RunSpec.Training run, RowLengths rows) {

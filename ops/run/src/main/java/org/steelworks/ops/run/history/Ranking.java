@@ -62,10 +62,13 @@ public record Ranking(
         return !NO_EFFECT.matcher(key).matches();
     }
 
+    /** Whether runs that differ in this recipe key have different settings. */
+    public static boolean isSettingKey(String key) {
+        return changesResults(key) && !key.equals("train.seed");
+    }
+
     public List<String> settingKeys() {
-        return keys.keySet().stream()
-                .filter(key -> changesResults(key) && !key.equals("train.seed"))
-                .toList();
+        return keys.keySet().stream().filter(Ranking::isSettingKey).toList();
     }
 
     /** The settings, best first. Empty unless the seeds differ. */

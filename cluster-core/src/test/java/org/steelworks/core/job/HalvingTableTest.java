@@ -1,0 +1,94 @@
+package org.steelworks.core.job;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.steelworks.core.job.TestJob.FENCE;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.halving.Contender;
+import org.steelworks.core.halving.HalvingRule;
+import org.steelworks.core.halving.SweepPoint;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.json.Mappers;
+import org.steelworks.core.reason.ReasonCode;
+
+/** Tests what the events of a job do to its place in a sweep with halving. */
+class HalvingTableTest {
+    private final JobTable table = new JobTable();
+
+    private String submit(int index) {
+        String id = table.nextId("sft", taken -> false).value();
+        table.apply(new TestJob(id)
+                .group("g")
+                .submitted(FENCE, 0)
+                .completed(false, null, new SweepPoint("k", 3, index, 3, index, 3)));
+        return id;
+    }
+
+    private String reachRound(int index, double loss) {
+        String id = submit(index);
+        table.apply(new JobEvent.Launched(FENCE, 1, id, 1, 1));
+        table.apply(new JobEvent.Paused(FENCE, 2, id, 25, ReasonCode.HALVING_ROUND.of(1, 1)));
+        table.apply(new JobEvent.Scored(FENCE, 2, id, loss));
+        return id;
+    }
+
+    private void stopAndDelete(String id) {
+        table.apply(new JobEvent.Stopped(FENCE, 3, id, 0));
+        table.apply(new JobEvent.Deleted(FENCE, 4, id, false, List.of()));
+    }
+
+    private Contender.Status status(String id) {
+        return table.contests().find(new JobId(id)).status();
+    }
+
+    @Test
+    void shouldDecideTheSameAfterASnapshot() throws JsonProcessingException {
+        String best = reachRound(0, 0.1 + 0.2);
+        reachRound(1, Contender.WORST);
+        stopAndDelete(submit(2));
+        HalvingRule.Decision decision = table.contests().decide();
+        assertThat(decision.verdicts()).hasSize(2);
+        assertThat(decision.verdicts().get(new JobId(best)).kept()).isTrue();
+
+        String stored = Mappers.JSON.writeValueAsString(table.snapshot(new JobEvent.Alive(FENCE, 5), 9));
+        JobTable restored = JobTable.of(Mappers.JSON.readValue(stored, TableSnapshot.class));
+        assertThat(restored.records()).isEqualTo(table.records());
+        assertThat(restored.contests().decide()).isEqualTo(decision);
+    }
+
+    @Test
+    void shouldWaitForASubmissionThatWasWithdrawn() {
+        reachRound(0, 1);
+        reachRound(1, 2);
+        table.apply(new JobEvent.Deleted(FENCE, 4, submit(2), false, List.of()));
+        assertThat(table.contests().decide().verdicts()).isEmpty();
+    }
+
+    @Test
+    void shouldWaitForAllPointsOfASweepThatReusesTheKeyOfADeletedOne() {
+        List.of(submit(0), submit(1), submit(2)).forEach(this::stopAndDelete);
+        reachRound(0, 1);
+        reachRound(1, 2);
+        assertThat(table.contests().decide().verdicts()).isEmpty();
+        reachRound(2, 3);
+        assertThat(table.contests().decide().verdicts()).hasSize(3);
+    }
+
+    @Test
+    void shouldTakeAPointOutForAStopOrAFailureButNotForTheEndOfItsNode() {
+        String interrupted = reachRound(0, 1);
+        String stopping = submit(1);
+        String failed = submit(2);
+        table.apply(new JobEvent.Interrupted(FENCE, 3, interrupted));
+        table.apply(new JobEvent.Launched(FENCE, 3, stopping, 1, 1));
+        table.apply(new JobEvent.StopAsked(FENCE, 4, stopping));
+        table.apply(JobEvent.Failed.of(FENCE, 4, failed, 0, ReasonCode.NO_SLOTS.of()));
+        table.apply(new JobEvent.Resumed(FENCE, 5, failed, false));
+
+        assertThat(List.of(status(interrupted), status(stopping), status(failed)))
+                .containsExactly(Contender.Status.WAITING, Contender.Status.LEFT, Contender.Status.FAILED);
+        assertThat(table.contests().decide().verdicts()).containsOnlyKeys(new JobId(interrupted));
+    }
+}
