@@ -313,7 +313,9 @@ final class RunSlot {
                 || waitReason.is(ReasonCode.FEED_AWAITS_SHARDS)
                 || waitReason.is(ReasonCode.NO_DATA_NODE);
         boolean waitsForItsTurn = waitReason.is(ReasonCode.PREPARATION_QUEUED) || waitReason.is(ReasonCode.FOLDER_HELD);
-        return withoutWorkers || withoutDataNodes || waitsForItsTurn
+        // The run itself has started and ended by then.
+        boolean reports = waitReason.is(ReasonCode.REPORTING) || waitReason.is(ReasonCode.REPORT_WAITS);
+        return withoutWorkers || withoutDataNodes || waitsForItsTurn || reports
                 ? StartRule.Phase.WAITING
                 : StartRule.Phase.WORKING;
     }

@@ -74,7 +74,11 @@ public record FixedRecipeKeys(
             "prepare.trace",
             "prepare.trace_sample");
 
-    private static final List<String> CHANGEABLE_SECTIONS = List.of("checkpoint.", "cluster.", TrackKeys.SECTION);
+    private static final List<String> CHANGEABLE_SECTIONS =
+            List.of("checkpoint.", "cluster.", "report.", TrackKeys.SECTION);
+
+    public static final String REPORT_MINUTES = "report.minutes";
+    public static final String REPORT_PRUNE = "report.prune";
 
     public FixedRecipeKeys {
         values = Collections.unmodifiableMap(new TreeMap<>(values));

@@ -44,6 +44,7 @@ public final class ForkKeyRule {
             ObjectiveKeys.COPIES,
             "checkpoint",
             "track",
+            "report",
             "cluster.workers",
             "cluster.replicas",
             "cluster.device_model",

@@ -79,6 +79,8 @@ final class RecipeKeys {
             "fork.run",
             "fork.step",
             "fork.weights",
+            FixedRecipeKeys.REPORT_MINUTES,
+            FixedRecipeKeys.REPORT_PRUNE,
             "eval.device",
             "eval.precision",
             ObjectiveKeys.RECORD,
@@ -119,6 +121,7 @@ final class RecipeKeys {
         JobKeys.declareVerifyKeys();
         TrainingKeys.fork();
         TrainingKeys.checkpoint();
+        TrainingKeys.report();
         TrackKeys.declare();
         JobKeys.declareClusterKeys();
     }

@@ -394,4 +394,21 @@ final class TrainingKeys {
                 TRAINING,
                 "Where checkpoints and all else that a resume needs are copied in the background. Each run needs its own.");
     }
+
+    /** No spec has these keys, so they enter no digest. */
+    static void report() {
+        key(
+                FixedRecipeKeys.REPORT_MINUTES,
+                NOT_NEGATIVE,
+                builtIn(0.0),
+                TRAINING,
+                "After its last step, the job compares its best step with the starting model, as steel finetune does"
+                        + " with so many --minutes; 0: no report.");
+        key(
+                FixedRecipeKeys.REPORT_PRUNE,
+                new ScalarTypes.BooleanType(),
+                builtIn(false),
+                TRAINING,
+                "Whether only the checkpoints of the best and the last step remain after the report.");
+    }
 }

@@ -136,6 +136,16 @@ public final class ApiClient {
         return jobs;
     }
 
+    /** Whether the cluster's release computes reports. An earlier one refuses their recipe keys. */
+    public boolean hasReports() {
+        return get("/api/v1/openapi.json").path("paths").has("/api/v1/jobs/{id}/report");
+    }
+
+    /** Returns the report of a job that has succeeded. */
+    public JsonNode report(String id) {
+        return get(path(id, "/report"));
+    }
+
     /** Returns the text of each key of a job's recipe. */
     public Map<String, String> recipeValues(String id) {
         Map<String, String> values = new LinkedHashMap<>();

@@ -10,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Invocation;
@@ -155,24 +154,7 @@ public final class DownloadCommand implements Callable<Integer> {
     }
 
     private JsonNode awaitSuccess(ApiClient client) throws InterruptedException {
-        JsonNode job = client.job(id);
-        OutageRetry outage = new OutageRetry(err(), "then the wait continues");
-        if (!LogFollower.hasEnded(job)) {
-            err().println("Waiting for job " + id + " to end.");
-        }
-        try (ProgressLine line = Invocation.of(spec).progress("waiting")) {
-            while (!LogFollower.hasEnded(job)) {
-                line.show(
-                        job.path("step").asLong(), Math.max(1, job.path("steps").asLong()), state(job));
-                TimeUnit.SECONDS.sleep(1);
-                try {
-                    job = client.job(id);
-                    outage.onSuccess();
-                } catch (CommandFailure e) {
-                    outage.onFailure(e);
-                }
-            }
-        }
+        JsonNode job = WaitCommand.awaitWithProgress(spec, client, id);
         if (!state(job).equals("succeeded")) {
             String reason = job.path("reason").asText();
             throw new CommandFailure(

@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 import org.steelworks.ops.cli.console.CommandFailure;
 
 /** Retries while the cluster is unreachable. Reports the outage once, and gives up after 5 minutes. Not thread-safe. */
-final class OutageRetry {
+public final class OutageRetry {
     private static final long RETRY_MS = 1000;
     private static final long GIVE_UP_NS = TimeUnit.MINUTES.toNanos(5);
 
@@ -15,7 +15,7 @@ final class OutageRetry {
     private long outageStartNs;
 
     /** @param recoveryNote the part of the message that says what happens when the cluster is reachable again */
-    OutageRetry(PrintWriter err, String recoveryNote) {
+    public OutageRetry(PrintWriter err, String recoveryNote) {
         this.err = err;
         this.recoveryNote = recoveryNote;
     }
@@ -45,7 +45,7 @@ final class OutageRetry {
     }
 
     /** Repeats an idempotent request until the cluster answers it. */
-    <T> T call(Supplier<T> request) throws InterruptedException {
+    public <T> T call(Supplier<T> request) throws InterruptedException {
         while (true) {
             try {
                 T answer = request.get();

@@ -8,6 +8,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.ProgressLine;
 import org.steelworks.ops.run.files.ReasonJson;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -37,8 +39,35 @@ public final class WaitCommand implements Callable<Integer> {
         return await(client, jobs.stream().map(job -> job.path("id").asText()).toList(), err);
     }
 
+    /** Shows the progress of one job, and returns it once it has ended. */
+    public static JsonNode awaitWithProgress(CommandSpec command, ApiClient client, String id)
+            throws InterruptedException {
+        PrintWriter err = command.commandLine().getErr();
+        JsonNode job = client.job(id);
+        OutageRetry outage = new OutageRetry(err, "then the wait continues");
+        if (!LogFollower.hasEnded(job)) {
+            err.println("Waiting for job " + id + " to end.");
+        }
+        try (ProgressLine line = Invocation.of(command).progress("waiting")) {
+            while (!LogFollower.hasEnded(job)) {
+                line.show(
+                        job.path("step").asLong(),
+                        Math.max(1, job.path("steps").asLong()),
+                        job.path("state").asText());
+                TimeUnit.SECONDS.sleep(1);
+                try {
+                    job = client.job(id);
+                    outage.onSuccess();
+                } catch (CommandFailure e) {
+                    outage.onFailure(e);
+                }
+            }
+        }
+        return job;
+    }
+
     /** Reports the end of each job in turn, and returns the exit code. */
-    static int await(ApiClient client, List<String> ids, PrintWriter err) throws InterruptedException {
+    public static int await(ApiClient client, List<String> ids, PrintWriter err) throws InterruptedException {
         OutageRetry outage = new OutageRetry(err, "then the wait continues");
         int exitCode = 0;
         for (String id : ids) {

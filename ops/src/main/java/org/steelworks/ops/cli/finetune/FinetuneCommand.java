@@ -24,12 +24,14 @@ import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.DType;
 import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.read.record.TextField;
 import org.steelworks.data.read.unit.TextFileOptions;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.cli.client.ApiClient;
 import org.steelworks.ops.cli.client.ClusterOptions;
+import org.steelworks.ops.cli.client.DownloadCommand;
 import org.steelworks.ops.cli.client.SubmitCommand;
 import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.HubArguments;
@@ -46,6 +48,7 @@ import org.steelworks.ops.workflow.finetune.Finetune;
 import org.steelworks.ops.workflow.finetune.FinetuneConsole;
 import org.steelworks.ops.workflow.finetune.FinetuneReport;
 import org.steelworks.ops.workflow.finetune.FinetuneRule;
+import org.steelworks.ops.workflow.finetune.JobResults;
 import org.steelworks.ops.workflow.finetune.Request;
 import org.steelworks.ops.workflow.train.LocalDevices;
 import picocli.CommandLine;
@@ -64,7 +67,7 @@ import picocli.CommandLine.Spec;
             "Questions with answers and conversations lead to SFT, preference pairs to DPO, plain documents to"
                     + " continued pretraining, --reward or --environment to GRPO, and --teacher to distillation."
                     + " DIR gets recipe.yaml with every choice, the run,"
-                    + " and the exported model. With --cluster, the recipe is submitted instead."
+                    + " and the exported model. With --cluster, the recipe is submitted instead, and --wait fetches the results."
         },
         modelTransformer = SharedOptionHelp.class,
         mixinStandardHelpOptions = true)
@@ -161,6 +164,12 @@ public final class FinetuneCommand implements Callable<Integer> {
     @Option(names = "--resume", description = "Resume an interrupted run of the same command.")
     private boolean resume;
 
+    @Option(
+            names = "--wait",
+            description = "With --cluster, wait for the job, and fetch its report and the model of its best step."
+                    + " After an interruption, the same command waits again.")
+    private boolean wait;
+
     @Mixin
     private ThinkingOption thinking;
 
@@ -173,7 +182,7 @@ public final class FinetuneCommand implements Callable<Integer> {
     @Mixin
     private DeviceChoice device;
 
-    /** These options are forwarded to {@code steel submit}. */
+    /** These options are forwarded to {@code steel submit} and {@code steel download}. */
     @Mixin
     private ClusterOptions cluster;
 
@@ -186,9 +195,13 @@ public final class FinetuneCommand implements Callable<Integer> {
             throw new CommandLine.ParameterException(spec.commandLine(), "Missing required option: '--out=DIR'");
         }
         boolean local = !spec.commandLine().getParseResult().hasMatchedOption("--cluster");
+        if (local && wait) {
+            throw new IllegalArgumentException(
+                    "--wait needs --cluster URL: give the cluster, or remove --wait to train on this machine");
+        }
         if (!local && notify.isGiven()) {
             throw new IllegalArgumentException(
-                    "--notify does not work with --cluster, because the command ends once the job is submitted:"
+                    "--notify does not work with --cluster, because the job outlives the command:"
                             + " remove it, and ask the administrator to add the URL to steel.notify.webhooks-file");
         }
         return notify.around(spec, out, training, () -> finetune(local));
@@ -209,7 +222,7 @@ public final class FinetuneCommand implements Callable<Integer> {
         FinetuneConsole console = new CommandConsole(spec);
         Finetune finetune = new Finetune(request, out, training.overrides(), console);
         if (finetune.isPlanned()) {
-            finetune.requireResumable(resume, local);
+            finetune.requireResumable(resume || (wait && !finetune.hasLocalRun()), local);
             TrainSpec.Device originalDevice = device.requireSame(finetune.recipeFile(), "--out");
             if (local) {
                 LocalDevices.gpus(Optional.of(originalDevice), console::println);
@@ -222,10 +235,22 @@ public final class FinetuneCommand implements Callable<Integer> {
             if (local) {
                 finetune.planForThisMachine(requestedDevice);
             } else {
-                finetune.planForCluster(status, requestedDevice);
+                finetune.planForCluster(status, requestedDevice, jobResults());
             }
         }
         return local ? train(finetune) : submit(finetune);
+    }
+
+    private JobResults jobResults() throws IOException {
+        if (cluster.client().hasReports()) {
+            return wait ? JobResults.REPORT_AND_BEST_STEP : JobResults.REPORT;
+        }
+        if (wait) {
+            throw new IllegalArgumentException(
+                    "the cluster has an earlier release, whose jobs write no report: upgrade it,"
+                            + " or remove --wait and fetch the model with steel download");
+        }
+        return JobResults.MODEL;
     }
 
     private int train(Finetune finetune) throws Exception {
@@ -237,8 +262,11 @@ public final class FinetuneCommand implements Callable<Integer> {
                 return exitCode;
             }
         }
-        FinetuneReport report = finetune.afterTraining(recipe);
-        report.lines(out, columns.asArguments()).forEach(spec.commandLine().getOut()::println);
+        return print(finetune.afterTraining(recipe), Optional.empty());
+    }
+
+    private int print(FinetuneReport report, Optional<String> job) {
+        report.lines(out, columns.asArguments(), job).forEach(spec.commandLine().getOut()::println);
         spec.commandLine().getOut().flush();
         report.warning().ifPresent(spec.commandLine().getErr()::println);
         return 0;
@@ -343,20 +371,35 @@ public final class FinetuneCommand implements Callable<Integer> {
                         + UUID.nameUUIDFromBytes(
                                 (dir + " " + Files.getLastModifiedTime(recipe)).getBytes(StandardCharsets.UTF_8))));
         finetune.resumeOverrides().forEach(override -> arguments.add("--set=" + override));
-        for (String option : CLUSTER_OPTIONS) {
-            Object value = spec.commandLine().getParseResult().matchedOptionValue(option, null);
-            if (value != null) {
-                arguments.add(option + "=" + value);
-            }
-        }
-        String id = runSubmit(arguments);
+        String id = runOnCluster("submit", new SubmitCommand(), arguments);
         spec.commandLine().getOut().println(id);
+        spec.commandLine().getOut().flush();
         String outcome = resume ? resumeJob(id) : "Submitted.";
+        if (wait) {
+            spec.commandLine()
+                    .getErr()
+                    .println(outcome
+                            + " If this command is interrupted, the job continues, and the same command waits again.");
+            return fetchResults(finetune, id);
+        }
         spec.commandLine()
                 .getErr()
                 .println(outcome + " With the same --cluster, steel logs " + id
                         + " shows its progress, and steel download " + id + " fetches the model.");
         return 0;
+    }
+
+    private int fetchResults(Finetune finetune, String id) throws Exception {
+        Finetune.Download download = (step, dtype, title, target) -> runOnCluster(
+                "download",
+                new DownloadCommand(),
+                List.of(
+                        id,
+                        "--step=" + step,
+                        "--dtype=" + (dtype == DType.BF16 ? "bfloat16" : "float32"),
+                        "--name=" + title,
+                        "--out=" + target));
+        return print(finetune.afterJob(id, JobReport.await(spec, cluster.client(), id), download), Optional.of(id));
     }
 
     /** Resumes the job if it is stopped or failed, and returns a sentence about it. */
@@ -370,12 +413,18 @@ public final class FinetuneCommand implements Callable<Integer> {
         return "Submitted; the job's state is " + state + ".";
     }
 
-    /** Runs {@code steel submit}, and returns the job's id. */
-    private String runSubmit(List<String> arguments) throws Exception {
+    /** Runs another command with this one's cluster, and returns its standard output. */
+    private String runOnCluster(String name, Callable<Integer> command, List<String> own) throws Exception {
+        List<String> arguments = new ArrayList<>(own);
+        for (String option : CLUSTER_OPTIONS) {
+            Object value = spec.commandLine().getParseResult().matchedOptionValue(option, null);
+            if (value != null) {
+                arguments.add(option + "=" + value);
+            }
+        }
         StringWriter output = new StringWriter();
-        SubmitCommand command = new SubmitCommand();
         CommandLine commandLine = new CommandLine(command);
-        spec.addSubcommand("submit", commandLine);
+        spec.addSubcommand(name, commandLine);
         commandLine
                 .setOut(new PrintWriter(output, true))
                 .setErr(spec.commandLine().getErr());

@@ -182,7 +182,9 @@ final class ConsoleProgress implements JobFollower.Listener {
         if (job.state().ended() && lastMetrics != null) {
             status.showNow(line());
             status.keep();
-        } else if (job.cause().is(ReasonCode.REPLAYING_PARENT) || job.cause().is(ReasonCode.SCORING_PAIRS)) {
+        } else if (job.cause().is(ReasonCode.REPLAYING_PARENT)
+                || job.cause().is(ReasonCode.SCORING_PAIRS)
+                || job.cause().is(ReasonCode.REPORTING)) {
             status.show(() -> new FittedLine().add("  " + job.reason()));
         } else if (stepCountArrived) {
             show();

@@ -145,6 +145,13 @@ record DocumentSplit(Path folder, long droppedCount) {
         return shards;
     }
 
+    /** A cluster receives only the shards' folders, and its report takes its prompts from the held-out text. */
+    void addTextToHeldOutShards() throws IOException {
+        Files.copy(
+                folder.resolve(ExampleSplit.HELD_OUT),
+                folder.resolve(HELD_OUT_SHARDS).resolve(ExampleSplit.HELD_OUT));
+    }
+
     private Shards packBlocks(Path tokenizer, int blockLength) throws IOException {
         OptionalInt padId;
         try (Tokenizer opened = Tokenizer.open(tokenizer)) {

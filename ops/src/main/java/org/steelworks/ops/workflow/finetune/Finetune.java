@@ -4,6 +4,7 @@ import static org.steelworks.core.json.Mappers.JSON;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,6 +20,7 @@ import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.ops.run.export.ModelExporter;
 import org.steelworks.ops.run.report.Baseline;
 import org.steelworks.ops.run.report.BestStep;
+import org.steelworks.ops.run.report.Comparison;
 import org.steelworks.ops.run.report.HeldOutQuestions;
 import org.steelworks.ops.run.report.RunRecord;
 import org.steelworks.ops.workflow.train.LocalDevices;
@@ -26,8 +28,8 @@ import org.steelworks.ops.workflow.train.RecipeSteps;
 import org.steelworks.ops.workflow.train.TimedTraining;
 
 /**
- * One fine-tuning in its output folder. The caller plans it, and then submits the recipe or trains it between
- * {@link #beforeTraining} and {@link #afterTraining}. A repeated call skips the parts that are done.
+ * One fine-tuning in its output folder. The caller plans it, and then either trains the recipe between
+ * {@link #beforeTraining} and {@link #afterTraining}, or submits it and calls {@link #afterJob}. A repeated call skips the parts that are done.
  */
 public final class Finetune {
     private final Request request;
@@ -83,6 +85,10 @@ public final class Finetune {
         return folder.isPlanned();
     }
 
+    public boolean hasLocalRun() {
+        return Files.exists(folder.run());
+    }
+
     public boolean isExported() {
         return Files.exists(folder.model());
     }
@@ -120,19 +126,24 @@ public final class Finetune {
         List<GpuBudget> gpus = LocalDevices.gpus(requestedDevice, console::println).stream()
                 .map(gpu -> gpu.forWorkers(1))
                 .toList();
-        plan(Hardware.ofThisMachine(gpus), requestedDevice.isPresent());
+        plan(Hardware.ofThisMachine(gpus), requestedDevice.isPresent(), JobResults.MODEL);
     }
 
-    /** @param status the cluster's answer to {@code GET /api/v1/status} */
-    public void planForCluster(JsonNode status, Optional<TrainSpec.Device> requestedDevice) throws Exception {
-        plan(ClusterHardware.of(status, requestedDevice, console::println), requestedDevice.isPresent());
+    /**
+     * @param status the cluster's answer to {@code GET /api/v1/status}
+     */
+    public void planForCluster(JsonNode status, Optional<TrainSpec.Device> requestedDevice, JobResults results)
+            throws Exception {
+        plan(ClusterHardware.of(status, requestedDevice, console::println), requestedDevice.isPresent(), results);
     }
 
-    private void plan(Hardware hardware, boolean deviceRequested) throws Exception {
+    private void plan(Hardware hardware, boolean deviceRequested, JobResults results) throws Exception {
         folder.begin(request);
         try {
             folder.recordInputs(request);
-            new Planner(console, request, folder, hardware, deviceRequested, workerSettings, clock).plan();
+            Planner planner = new Planner(console, request, folder, hardware, deviceRequested, workerSettings, clock);
+            planner.askFor(results);
+            planner.plan();
         } finally {
             if (!folder.isPlanned()) {
                 folder.discard();
@@ -146,7 +157,7 @@ public final class Finetune {
         Recipe recipe = readRecipe();
         console.download(recipe);
         RunSpec.Training run = recipe.training();
-        baseline = Baseline.measure(folder.split(), run, LocalDevices.forInference(run), request.seconds(), console);
+        baseline = Baseline.measure(folder.split(), run, Baseline.deviceOf(run), request.seconds(), console);
         return recipe;
     }
 
@@ -172,13 +183,37 @@ public final class Finetune {
         if (!isExported()) {
             export(run, best);
             if (!request.sets("checkpoint")) {
-                best.deleteOtherCheckpoints(folder.run(), run);
+                BestStep.deleteOtherCheckpoints(folder.run(), run, best.step(), best.lastStep());
             }
         }
 
-        Path model =
-                HeldOutQuestions.keepsFourBits(run, LocalDevices.forInference(run)) ? checkpoint(best) : folder.model();
-        FinetuneReport report = new FinetuneReport(run, baseline.compare(model, best), request.teacher());
+        Path model = HeldOutQuestions.keepsFourBits(run, Baseline.deviceOf(run)) ? checkpoint(best) : folder.model();
+        return summarize(run, baseline.compare(folder.run(), model, best));
+    }
+
+    /** Fetches a step of a cluster's job into a folder that does not exist yet. */
+    public interface Download {
+        void fetch(long step, DType dtype, String title, Path target) throws Exception;
+    }
+
+    /** Downloads the best step of a job that has succeeded, and writes {@code summary.json}. */
+    public FinetuneReport afterJob(String job, Comparison comparison, Download download) throws Exception {
+        RunSpec.Training run = readRecipe().training();
+        String source = job + "@" + comparison.step() + "\n";
+        if (!isExported()) {
+            OutputFolder.publish(folder.modelSource(), source);
+            download.fetch(comparison.step(), exportType(run), title(), folder.model());
+        } else if (!Files.exists(folder.modelSource())
+                || !Files.readString(folder.modelSource()).equals(source)) {
+            throw new FileAlreadyExistsException(
+                    folder.model() + ": already exists, but this command did not download it" + " as step "
+                            + comparison.step() + " of job " + job + "; move it away, and repeat the command");
+        }
+        return summarize(run, comparison);
+    }
+
+    private FinetuneReport summarize(RunSpec.Training run, Comparison comparison) throws IOException {
+        FinetuneReport report = new FinetuneReport(run, comparison, request.teacher());
         OutputFolder.publish(folder.summary(), report.json().toPrettyString() + "\n");
         return report;
     }
@@ -188,9 +223,16 @@ public final class Finetune {
     }
 
     private void export(RunSpec.Training run, BestStep best) throws IOException {
-        DType dtype = new OutputSize(run).exportsBf16() ? DType.BF16 : DType.F32;
         new ModelExporter(checkpoint(best), null, null, console.exportProgress())
-                .toFolder(String.valueOf(folder.dir().getFileName()), dtype, false, List.of(), folder.model());
+                .toFolder(title(), exportType(run), false, List.of(), folder.model());
+    }
+
+    private static DType exportType(RunSpec.Training run) {
+        return new OutputSize(run).exportsBf16() ? DType.BF16 : DType.F32;
+    }
+
+    private String title() {
+        return String.valueOf(folder.dir().getFileName());
     }
 
     private RecipeSteps steps() {

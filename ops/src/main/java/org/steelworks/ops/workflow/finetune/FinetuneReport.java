@@ -44,8 +44,9 @@ public final class FinetuneReport {
      *
      * @param out the output folder as the user wrote it
      * @param columnOptions the user's options that name columns, each after a space
+     * @param job the id of the cluster's job, or empty if the run is in {@code out}
      */
-    public List<String> lines(Path out, String columnOptions) {
+    public List<String> lines(Path out, String columnOptions, Optional<String> job) {
         List<String> lines = new ArrayList<>(List.of(""));
         lines.addAll(result.lines());
 
@@ -53,7 +54,9 @@ public final class FinetuneReport {
                 + out.resolve("summary.json") + ".");
         lines.add("It is step " + result.step() + " of " + result.steps()
                 + (result.validated() ? ", which did best on the held-out data" : "")
-                + ". For other exports, such as GGUF, give steel export " + out.resolve("run") + "@" + result.step());
+                + ". For other exports, such as GGUF, give "
+                + job.map(id -> "steel download " + id + " --step " + result.step())
+                        .orElse("steel export " + out.resolve("run") + "@" + result.step()));
         if (result.hasClasses()) {
             lines.addAll(classHints(out, columnOptions));
         }

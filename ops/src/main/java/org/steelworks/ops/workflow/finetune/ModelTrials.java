@@ -5,11 +5,11 @@ import java.util.Optional;
 import java.util.function.DoubleSupplier;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.ops.run.report.Baseline;
 import org.steelworks.ops.run.report.EpisodeTrials;
 import org.steelworks.ops.run.report.HeldOutAnswers;
 import org.steelworks.ops.run.report.HeldOutEpisodes;
 import org.steelworks.ops.run.report.HeldOutQuestions;
-import org.steelworks.ops.workflow.train.LocalDevices;
 
 /** Lets the starting model and the teacher answer the held-out questions while a run is planned. */
 final class ModelTrials {
@@ -64,7 +64,7 @@ final class ModelTrials {
 
     private ModelDevice device(RunSpec.Training run) {
         return local
-                ? LocalDevices.forInference(run)
+                ? Baseline.deviceOf(run)
                 : ModelDevice.cpu(Runtime.getRuntime().availableProcessors());
     }
 }

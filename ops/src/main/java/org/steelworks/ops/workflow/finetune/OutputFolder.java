@@ -53,6 +53,11 @@ record OutputFolder(Path dir) {
         return split().resolve("time.json");
     }
 
+    /** Names the job and the step from which the model is downloaded. It is written before the model. */
+    Path modelSource() {
+        return split().resolve("download.txt");
+    }
+
     /** The stored request. Its presence also shows that this command created the split folder. */
     private Path request() {
         return split().resolve("request.txt");

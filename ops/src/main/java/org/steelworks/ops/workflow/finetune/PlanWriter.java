@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.util.Locale;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
+import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.gpu.plan.OverheadPlan;
 
@@ -17,7 +18,13 @@ import org.steelworks.gpu.plan.OverheadPlan;
  * @param local whether the run trains on this machine
  * @param clock supplies the seconds since the command started
  */
-record PlanWriter(DraftReader reader, StepCosts costs, boolean local, DoubleSupplier clock, Consumer<String> log) {
+record PlanWriter(
+        DraftReader reader,
+        StepCosts costs,
+        boolean local,
+        JobResults results,
+        DoubleSupplier clock,
+        Consumer<String> log) {
     /** Corrections and interruptions save checkpoints too, which must not evict the best one. */
     private static final int SPARE_CHECKPOINTS = 20;
 
@@ -83,6 +90,10 @@ record PlanWriter(DraftReader reader, StepCosts costs, boolean local, DoubleSupp
                     JSON.writeValueAsString(new TimePlan(
                             clock.getAsDouble(), startupSeconds, restartSeconds, finishSeconds, maxSteps)));
         }
+        if (results != JobResults.MODEL) {
+            chosen = chosen.with(FixedRecipeKeys.REPORT_MINUTES, request.minutes())
+                    .with(FixedRecipeKeys.REPORT_PRUNE, keepsBestStep() && !request.sets("checkpoint"));
+        }
         // Validate the user's overrides before writing the recipe, which marks the folder as resumable.
         reader.read(chosen);
         OutputFolder.publish(
@@ -92,12 +103,16 @@ record PlanWriter(DraftReader reader, StepCosts costs, boolean local, DoubleSupp
                         + reader.complete(chosen).yaml());
     }
 
+    private boolean keepsBestStep() {
+        return results == JobResults.REPORT_AND_BEST_STEP;
+    }
+
     /** Keeps the checkpoint of every validation if the disk allows it, because any of them may be the best. */
     private long checkpointsToKeep(OutputSize size, long plannedValidations, long maxValidations) throws IOException {
         long wanted = maxValidations + SPARE_CHECKPOINTS;
         if (!local) {
             // The cluster's free space is unknown, but an adapter is small.
-            return size.run().model().spec().hasLora() ? wanted : 1;
+            return keepsBestStep() || size.run().model().spec().hasLora() ? wanted : 1;
         }
         FileStore disk = Files.getFileStore(reader.folder().dir());
         long affordable = disk.getTotalSpace() > 0 ? size.affordableCheckpoints(disk.getUsableSpace()) : wanted;

@@ -78,6 +78,7 @@ final class Planner {
     private int layers;
     private int cpuWorkers = 1;
     private boolean hasUntrainedTokens;
+    private JobResults results = JobResults.MODEL;
 
     /** Whether the data has prompts without answers, which a student answers for its teacher. */
     private boolean barePrompts;
@@ -168,6 +169,10 @@ final class Planner {
         return paths;
     }
 
+    void askFor(JobResults wanted) {
+        results = wanted;
+    }
+
     /** Writes the data and the recipe. */
     void plan() throws Exception {
         DataLayout layout = detectLayout();
@@ -216,7 +221,8 @@ final class Planner {
         if (!request.setsLength()) {
             choice.timeWarnings().forEach(log);
         }
-        new PlanWriter(reader, costs, local, clock, log).write(rule, choice, startupSeconds, trials.answerSeconds());
+        new PlanWriter(reader, costs, local, results, clock, log)
+                .write(rule, choice, startupSeconds, trials.answerSeconds());
         Files.deleteIfExists(folder.split().resolve(SAMPLE));
     }
 
@@ -298,6 +304,9 @@ final class Planner {
         chooseDevice(run);
         DocumentSplit.Shards shards = split.pack(
                 modelDir, ModelSizes.contextLength(run), reader.userDraft().count("data.sequence_length"));
+        if (results != JobResults.MODEL) {
+            split.addTextToHeldOutShards();
+        }
         ShardIndex index = shards.train();
         int ignoreIndex = PackedWith.ignoreIndex(List.of(PackedWith.of(DocumentSplit.TRAIN_SHARDS, index, false)))
                 .orElseThrow();

@@ -37,8 +37,8 @@ import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.platform.machine.CompilerDirectives;
 import org.steelworks.ops.run.recipe.RunRecipes;
+import org.steelworks.ops.run.report.Baseline;
 import org.steelworks.ops.run.report.RunRecord;
-import org.steelworks.ops.workflow.train.LocalDevices;
 import org.steelworks.ops.workflow.train.TimedTraining;
 
 /**
@@ -131,7 +131,7 @@ final class QuickstartPipeline {
      */
     Trained trainAndExport(Recipe recipe, String prompt, Sampling sampling, ModelCard card, Stages.Work<Long> training)
             throws Exception {
-        ModelDevice device = LocalDevices.forInference(recipe.training());
+        ModelDevice device = Baseline.deviceOf(recipe.training());
         SampleUntrained sample =
                 new SampleUntrained(recipe.training(), dir.resolve("tokenizer"), device, prompt, sampling);
         String untrainedSample = stages.run(Stage.SAMPLE_BEFORE, () -> ChildTasks.beforeWorkers(device.isGpu())

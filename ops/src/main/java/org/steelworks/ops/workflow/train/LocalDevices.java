@@ -3,9 +3,7 @@ package org.steelworks.ops.workflow.train;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.plan.GpuBudget;
@@ -69,13 +67,5 @@ public final class LocalDevices {
         return "Device: " + gpus + (gpus == 1 ? " GPU" : " GPUs") + " with " + GpuBudget.formatSize(first.freeBytes())
                 + " free of " + GpuBudget.formatSize(first.totalBytes()) + ", in " + precision.key()
                 + (first.hasBf16() ? "" : " because the card has no bf16");
-    }
-
-    /** Returns the device on which this process generates text with a run's model. */
-    public static ModelDevice forInference(RunSpec.Training run) {
-        int threads = run.cluster().threadsPerWorker();
-        return run.train().device() == TrainSpec.Device.CUDA
-                ? new ModelDevice(Placement.CUDA, threads, run.train().precision())
-                : ModelDevice.cpu(threads);
     }
 }

@@ -165,7 +165,8 @@ class FinetuneOptionsSystemTest {
 
         String id = resume ? submitStopAndResume() : ok(command).out().strip();
 
-        client(node.url(), token, "download", id, "--wait", "--out", out.model());
+        assertThat(ok(with("--wait")).out()).startsWith(id).contains("Held-out data");
+        assertThat(JSON.readTree(out.summary().toFile()).path("answers")).isNotEmpty();
         assertTrained(data, method, validation, Path.of(job(id).path("dir").asText()));
         command.add("--resume");
         assertThat(ok(command).out()).isEqualToIgnoringNewLines(id);

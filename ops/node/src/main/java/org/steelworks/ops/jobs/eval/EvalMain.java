@@ -42,8 +42,8 @@ import org.steelworks.ops.run.scores.RunScores;
 import org.steelworks.ops.run.scores.ScoredChapters;
 
 /**
- * The main class of a child process that evaluates samples, writes the final results, verifies a run's steps, or scores
- * DPO pairs. It reads JSON lines from standard input, starting with a {@link Begin}, and exits when that stream ends.
+ * The main class of a child process that evaluates samples, writes the final results, verifies a run's steps, computes
+ * a run's report, or scores DPO pairs. It reads JSON lines from standard input, starting with a {@link Begin}, and exits when that stream ends.
  * {@link EvalProcess} is the parent's side.
  */
 public final class EvalMain {
@@ -66,6 +66,10 @@ public final class EvalMain {
      */
     record Begin(String recipe, String out, long publish) {
         int threads() throws IOException {
+            Optional<ReportWork> report = ReportWork.parse(recipe);
+            if (report.isPresent()) {
+                return report.get().threads();
+            }
             return ReferenceWork.parse(recipe)
                     .map(work -> work.settings().threads())
                     .orElseGet(() -> run().spec().cluster().threadsPerWorker());
@@ -102,6 +106,11 @@ public final class EvalMain {
             Optional<ReferenceWork> reference = ReferenceWork.parse(begin.recipe());
             if (reference.isPresent()) {
                 reference.get().serve(() -> JSON.readValue(lines.take(), SampleRequest.class), this::send);
+                return 0;
+            }
+            Optional<ReportWork> runReport = ReportWork.parse(begin.recipe());
+            if (runReport.isPresent()) {
+                runReport.get().serve(() -> JSON.readValue(lines.take(), SampleRequest.class), this::send);
                 return 0;
             }
             Recipe run = begin.run();

@@ -21,7 +21,7 @@ public final class EvalProtocol {
      * Assigns samples to the named process, and starts it if necessary. The process is killed when {@code replyTo}
      * stops.
      *
-     * @param recipe the resolved recipe text or a {@link ReferenceWork}; empty if the process has already started
+     * @param recipe the resolved recipe text, a {@link ReferenceWork} or a {@link ReportWork}; empty if the process has already started
      * @param task the task of the samples, or empty if none are assigned yet
      * @param from the first sample that the job still needs
      * @param to the end of the slice, exclusive

@@ -216,6 +216,11 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     /** Called with the result when the job ends. */
     void onEnd(RunUpdate result, boolean suspended) {}
 
+    /** The type under which an event is recorded. */
+    String eventType(String type) {
+        return type;
+    }
+
     /** Releases resources when the actor stops. */
     void close() throws IOException {}
 
@@ -457,8 +462,8 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     }
 
     final void emit(String type, String node, Reason message) {
-        eventSink.accept(
-                new RunObservation.JobNotice(new RunId(request.job().value()), clock.instant(), type, node, message));
+        eventSink.accept(new RunObservation.JobNotice(
+                new RunId(request.job().value()), clock.instant(), eventType(type), node, message));
     }
 
     // ---- shutdown

@@ -31,6 +31,7 @@ import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.jobs.eval.EvalScores;
 import org.steelworks.ops.jobs.eval.VerifyFolder;
+import org.steelworks.ops.jobs.prepare.OperatorTables;
 import org.steelworks.ops.node.http.Call;
 import org.steelworks.ops.node.http.Endpoint;
 import org.steelworks.ops.node.http.ErrorCode;
@@ -48,6 +49,7 @@ import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.run.curves.LineChart;
 import org.steelworks.ops.run.files.Completions;
 import org.steelworks.ops.run.replay.VerifiedPart;
+import org.steelworks.ops.run.report.RunReport;
 
 /**
  * The dashboard's routes. Pages are rendered on the server from the same state as the API, and load no external
@@ -223,11 +225,25 @@ public final class Dashboard {
         return history.withForkAccess(request, job)
                 .thenComposeAsync(
                         call -> {
-                            return visibleCompletions(call, job)
-                                    .thenCombineAsync(
-                                            ShownRecipe.await(history.recipeValues(job), job.id(), call.requestId()),
-                                            (completions, recipe) ->
-                                                    page(call, 200, runPage(call, snapshot, job, completions, recipe)),
+                            return visibleReport(call, job)
+                                    .thenComposeAsync(
+                                            report -> visibleCompletions(call, job)
+                                                    .thenCombineAsync(
+                                                            ShownRecipe.await(
+                                                                    history.recipeValues(job),
+                                                                    job.id(),
+                                                                    call.requestId()),
+                                                            (completions, recipe) -> page(
+                                                                    call,
+                                                                    200,
+                                                                    runPage(
+                                                                            call,
+                                                                            snapshot,
+                                                                            job,
+                                                                            completions,
+                                                                            report,
+                                                                            recipe)),
+                                                            blockingExecutor),
                                             blockingExecutor);
                         },
                         blockingExecutor);
@@ -241,8 +257,21 @@ public final class Dashboard {
                 : history.mayReadCompletions(call, job).thenApply(allowed -> allowed ? completions : null);
     }
 
+    private CompletionStage<Optional<ReportSection.Shown>> visibleReport(Call call, JobView job) {
+        Optional<RunReport> report = job.trains() ? read(job, Optional.empty(), RunReport::read) : Optional.empty();
+        return report.isEmpty()
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : history.mayReadCompletions(call, job)
+                        .thenApply(allowed -> Optional.of(new ReportSection.Shown(report.get(), allowed)));
+    }
+
     private String runPage(
-            Call call, ClusterSnapshot snapshot, JobView job, Completions completions, ShownRecipe recipe) {
+            Call call,
+            ClusterSnapshot snapshot,
+            JobView job,
+            Completions completions,
+            Optional<ReportSection.Shown> report,
+            ShownRecipe recipe) {
         Language language = Language.of(call);
         List<RunEvent> events = runEvents.of(job, snapshot);
         PageRequest request = PageRequest.of(call);
@@ -260,6 +289,7 @@ public final class Dashboard {
                         recipe,
                         request,
                         completions,
+                        report,
                         families.tree(job, snapshot));
         };
     }

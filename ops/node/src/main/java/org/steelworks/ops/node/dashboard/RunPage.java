@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.steelworks.core.html.Html;
@@ -100,6 +101,7 @@ final class RunPage {
             ShownRecipe recipe,
             PageRequest request,
             Completions completions,
+            Optional<ReportSection.Shown> report,
             ForkTree forkTree) {
         Words words = new Words(language);
         String path = "/ui/runs/" + job.id();
@@ -122,6 +124,7 @@ final class RunPage {
             }
             page.renderTiles(curves.latest());
             page.renderCharts(curves);
+            report.ifPresent(new ReportSection(html, words)::render);
             new CompletionsSection(html, words)
                     .of(job.id(), CompletionsSection.Options.of(request.query()), completions);
             new CheckpointsSection(html, words).render(curves, recipe.values(), request);

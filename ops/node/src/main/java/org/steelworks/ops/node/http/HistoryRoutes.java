@@ -30,6 +30,7 @@ import org.steelworks.ops.run.history.ForkRequest;
 import org.steelworks.ops.run.history.RecipeColumns;
 import org.steelworks.ops.run.history.RunQuery;
 import org.steelworks.ops.run.history.Sample;
+import org.steelworks.ops.run.report.RunReport;
 
 /** Routes that fork a training job and list the samples of its steps. */
 public final class HistoryRoutes {
@@ -69,6 +70,7 @@ public final class HistoryRoutes {
     List<Endpoint> endpoints() {
         return List.of(
                 Endpoint.post("/api/v1/jobs/{id}/fork", Role.SUBMITTER, this::fork),
+                Endpoint.get("/api/v1/jobs/{id}/report", Role.SUBMITTER, this::report),
                 Endpoint.get("/api/v1/jobs/{id}/samples", Role.SUBMITTER, call -> samples(call)
                         .thenApply(HistoryRoutes::json)));
     }
@@ -182,7 +184,26 @@ public final class HistoryRoutes {
         });
     }
 
-    /** Whether the caller submitted a GRPO run, or may read its {@link #samples}. False if the check fails. */
+    /** A report quotes held-out examples, so it has the readers of the run's completions. */
+    private CompletionStage<HttpResponse> report(Call call) {
+        return jobs.job(call.job())
+                .thenCompose(job -> call.principal().owner().owns(job)
+                        ? CompletableFuture.completedFuture(job)
+                        : requireDataAccess(call, job, List.of(folder(job).resolve(TuningRun.FOLDER))))
+                .thenCompose(job -> Futures.supply(
+                        blocking,
+                        () -> Responses.json(
+                                200,
+                                RunReport.read(folder(job))
+                                        .orElseThrow(
+                                                () -> ErrorCode.NO_SUCH_FILE.exception(
+                                                        "job " + job.id() + " has no report",
+                                                        "A job writes one after its last step, if its recipe sets report.minutes"))
+                                        .json()
+                                        .put("job", job.id().value()))));
+    }
+
+    /** Whether the caller submitted a run, or may read its {@link #samples}. False if the check fails. */
     public CompletionStage<Boolean> mayReadCompletions(Call call, JobView job) {
         Tokens.Principal caller = call.principal();
         if (!caller.role().includes(Role.SUBMITTER)) {

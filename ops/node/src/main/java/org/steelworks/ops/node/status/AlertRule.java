@@ -42,6 +42,7 @@ final class AlertRule {
     private static final long STARTUP_GRACE_MS = 30_000;
     private static final long MIN_STALL_TIMEOUT_MS = 120_000;
     private static final long FIRST_STEP_TIMEOUT_MS = 600_000;
+    private static final long REPORT_TIMEOUT_MS = 3_600_000;
     private static final int STALL_TIMEOUT_STEPS = 20;
     private static final long DEFAULT_MAX_CHECKPOINT_AGE_MS = 2 * 3_600_000L;
     private static final long GIGABYTE = 1_000_000_000L;
@@ -266,7 +267,7 @@ final class AlertRule {
                 add(Kind.WORKERS_IDLE, job, run.waitingSinceMs(), reason, idleWorkers);
             }
         } else if (!reason.isEmpty()) {
-            if (waitedMs >= MAX_WAIT_MS) {
+            if (waitedMs >= (reason.is(ReasonCode.REPORTING) ? REPORT_TIMEOUT_MS : MAX_WAIT_MS)) {
                 add(Kind.JOB_WAITS, job, run.waitingSinceMs(), reason);
             }
         } else if (job.cleaning() == null) {

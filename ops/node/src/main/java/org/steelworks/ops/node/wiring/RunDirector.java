@@ -26,6 +26,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.ops.jobs.eval.EvalJob;
+import org.steelworks.ops.jobs.eval.ReportedRun;
 import org.steelworks.ops.jobs.eval.VerifyJob;
 import org.steelworks.ops.jobs.pipeline.PipelineJob;
 import org.steelworks.ops.jobs.prepare.PrepareJob;
@@ -76,15 +77,19 @@ record RunDirector(
     private Behavior<RunCommand> run(RunRequest request) {
         return switch (request.recipe().spec().kind()) {
             case PRETRAIN, SFT, DPO, GRPO ->
-                TrainingLauncher.launch(
-                        request,
-                        services,
-                        () -> request.inputs() == null ? null : access.restoreCheck(request.dir(), request.inputs()));
+                ReportedRun.launch(request, this::train, services.watcher(), services.clock());
             case EVAL -> EvalJob.launch(request, services.watcher(), services.clock());
             case VERIFY -> VerifyJob.launch(request, services.watcher(), services.clock());
             case PIPELINE -> PipelineJob.launch(request, services.watcher(), services.clock());
             case PREPARE -> PrepareJob.launch(request, services.watcher(), services.clock());
         };
+    }
+
+    private Behavior<RunCommand> train(RunRequest request) {
+        return TrainingLauncher.launch(
+                request,
+                services,
+                () -> request.inputs() == null ? null : access.restoreCheck(request.dir(), request.inputs()));
     }
 
     @Override

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.id.JobId;
@@ -62,6 +63,7 @@ class LearningWarningsTest {
                 ShownRecipe.of(Map.of()),
                 PageRequest.EMPTY,
                 Completions.NONE,
+                Optional.empty(),
                 new ForkCache().tree(job, cluster.snapshot()));
     }
 

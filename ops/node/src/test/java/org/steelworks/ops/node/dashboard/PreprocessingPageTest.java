@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -64,6 +65,7 @@ class PreprocessingPageTest {
                 ShownRecipe.of(Map.of("prepare.in", "[\"s3://ann:canary@store/<texts>\"]")),
                 SampleRequests.ADMIN,
                 Completions.NONE,
+                Optional.empty(),
                 null);
 
         assertThat(page)
@@ -90,6 +92,7 @@ class PreprocessingPageTest {
                 ShownRecipe.of(Map.of()),
                 SampleRequests.ADMIN,
                 Completions.NONE,
+                Optional.empty(),
                 null);
 
         assertThat(page).contains("57", "1\u202f234", "–");

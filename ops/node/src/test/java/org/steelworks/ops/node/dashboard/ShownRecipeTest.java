@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
@@ -35,6 +36,7 @@ class ShownRecipeTest {
                         .join(),
                 PageRequest.EMPTY,
                 Completions.NONE,
+                Optional.empty(),
                 new ForkCache().tree(job, cluster.snapshot()));
     }
 

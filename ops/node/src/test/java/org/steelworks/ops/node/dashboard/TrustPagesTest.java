@@ -6,6 +6,7 @@ import static org.steelworks.ops.node.status.SampleCluster.WRONG;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -59,6 +60,7 @@ class TrustPagesTest {
                 ShownRecipe.of(Map.of()),
                 SampleRequests.ADMIN,
                 Completions.NONE,
+                Optional.empty(),
                 new ForkCache().tree(job, cluster.snapshot()));
     }
 

@@ -76,6 +76,7 @@ class RoleTableTest {
             submitter GET /api/v1/jobs/{id}/download
             submitter GET /ui/runs/{id}/download
             submitter POST /api/v1/jobs/{id}/fork
+            submitter GET /api/v1/jobs/{id}/report
             submitter GET /api/v1/jobs/{id}/samples
             submitter GET /ui/runs/{id}/samples
             submitter DELETE /api/v1/jobs/{id}

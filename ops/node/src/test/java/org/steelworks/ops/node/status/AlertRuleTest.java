@@ -303,6 +303,14 @@ class AlertRuleTest {
     }
 
     @Test
+    void shouldGiveAReportAnHour() {
+        updateJob(0, JobState.RUNNING, ReasonCode.REPORTING.of(), 5);
+
+        assertThat(alertsAt(59 * MINUTE)).isEmpty();
+        assertThat(kinds(alertsAt(61 * MINUTE))).containsExactly(Kind.JOB_WAITS);
+    }
+
+    @Test
     void shouldAlertOnBlockedPreprocessingButNotOnProgressReports() {
         updatePreprocessingJob(
                 0, ReasonCode.PREPARE_PROGRESS.of("12.5", "80.0", 9, 8, 1, ReasonCode.TIME_LEFT.of("1:05")));

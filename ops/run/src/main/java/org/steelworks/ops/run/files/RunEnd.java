@@ -38,13 +38,13 @@ public final class RunEnd {
                 last.path("type").asText(), ReasonJson.read(last), alive ? Duration.ZERO : idleTime);
     }
 
-    /** Returns the last event, or an empty object. Skips a mirror's events, which may follow the end of the run. */
+    /** Returns the last event, or an empty object. Skips those of a mirror and a report, which may follow the end of the run. */
     public static JsonNode lastEvent(Path run) throws IOException {
         List<String> lines = FileTail.lines(run.resolve(EventFile.FILE), TAIL_BYTES);
         for (int i = lines.size() - 1; i >= 0; i--) {
             try {
                 JsonNode event = JSON.readTree(lines.get(i));
-                if (event.hasNonNull("type") && !event.path("type").asText().startsWith("mirror")) {
+                if (event.hasNonNull("type") && !event.path("type").asText().matches("(mirror|report).*")) {
                     return event;
                 }
             } catch (JsonProcessingException torn) {

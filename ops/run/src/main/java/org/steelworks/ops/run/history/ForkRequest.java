@@ -27,6 +27,7 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.optim.LearningRateSchedule;
 import org.steelworks.ops.run.data.RunDataState;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.recipe.ReportSettings;
 import org.steelworks.ops.run.replay.RecordedRun;
 
 /**
@@ -146,6 +147,10 @@ public record ForkRequest(long step, List<String> sets, List<Long> skip, long co
                 "checkpoint.dir=null"));
         if (parent.spec().checkpoint().mirror() != null) {
             options.add("checkpoint.mirror=null");
+        }
+        // A report needs the parent's source files, which a fork does not.
+        if (ReportSettings.of(parent.recipe()).isWanted()) {
+            options.add(FixedRecipeKeys.REPORT_MINUTES + "=0");
         }
         options.addAll(cooldown > 0 ? cooldown(parent) : lengthOverrides(parent));
         sets.stream().filter(override -> !isMixture(override)).forEach(options::add);

@@ -67,8 +67,9 @@ public record BestStep(long step, long lastStep, double scoreBefore, double scor
         return step == lastStep ? dir : Path.of(dir + "@" + step);
     }
 
-    /** Deletes all checkpoints except this one, the last one, and those from which a chapter is replayed. */
-    public void deleteOtherCheckpoints(Path dir, RunSpec.Training run) throws IOException {
+    /** Deletes all checkpoints except the best one, the last one, and those from which a chapter is replayed. */
+    public static void deleteOtherCheckpoints(Path dir, RunSpec.Training run, long step, long lastStep)
+            throws IOException {
         Set<Long> kept = new HashSet<>(List.of(step, lastStep));
         try (StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(dir), "")) {
             ledger.chapters().forEach(chapter -> kept.add(chapter.step()));

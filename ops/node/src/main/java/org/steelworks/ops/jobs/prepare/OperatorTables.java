@@ -1,4 +1,4 @@
-package org.steelworks.ops.node.dashboard;
+package org.steelworks.ops.jobs.prepare;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -13,7 +13,7 @@ import org.steelworks.ops.node.metrics.OperatorCounts;
 /**
  * Reads and caches the per-operator counts shown on the pages of preprocessing jobs. Thread-safe. Blocks on disk I/O.
  */
-final class OperatorTables {
+public final class OperatorTables {
     private static final Logger LOG = LoggerFactory.getLogger(OperatorTables.class);
     private static final int MAX_JOBS = 20;
 
@@ -33,7 +33,7 @@ final class OperatorTables {
      * Returns the most recent counts that were read successfully. A persistent failure is logged only once, because
      * pages refresh automatically.
      */
-    synchronized List<OperatorCounts.Count> of(JobId job, Path dir) {
+    public synchronized List<OperatorCounts.Count> of(JobId job, Path dir) {
         JobCounts counts = jobs.computeIfAbsent(job, id -> new JobCounts(dir));
         try {
             counts.last = counts.reader.current();

@@ -1,4 +1,4 @@
-package org.steelworks.ops.node.dashboard;
+package org.steelworks.ops.jobs.prepare;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
