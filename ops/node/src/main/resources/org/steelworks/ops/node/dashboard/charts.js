@@ -147,6 +147,8 @@
     const lines = new Map();
     for (const curve of charts.get(figure).curves) {
       const i = nearest(curve.x, x);
+      /* Several runs leave no room for both values. Their validation has its own chart, whose readout follows this one. */
+      if (lines.has(curve.run) && runs.length > 1) continue;
       if (!lines.has(curve.run)) {
         lines.set(curve.run, readout.appendChild(document.createElement('div')));
         readout.lastChild.classList.toggle('highlighted', isHighlighted(curve.run));

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.microsoft.playwright.APIResponse;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
+import com.microsoft.playwright.options.BoundingBox;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -318,6 +319,12 @@ class ChartsBrowserTest {
         Assertions.assertThat(ink("lr", FIRST_COLOUR).pixels()).isZero();
         Assertions.assertThat(ink("lr", SECOND_COLOUR).pixels()).isPositive();
         checkBothWidths("hidden-zh");
+        Locator readout = readoutAt("lr", 0.5);
+        assertThat(readout).isVisible();
+        BoundingBox plot = page.locator("#chart-lr .u-over").boundingBox();
+        Assertions.assertThat(readout.boundingBox().y)
+                .as("a narrow readout is below its curves")
+                .isGreaterThan(plot.y + plot.height);
 
         page.click("#legend li:last-child [name=hide]");
         assertThat(page.locator("#chart-lr .remark")).hasText("所有运行均已隐藏。");

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.device.Trust;
+import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.recipe.RecipeException;
@@ -22,6 +24,14 @@ import org.steelworks.ops.run.files.Completions;
 
 class ShownRecipeTest {
     private static String pageAfter(Exception failure, Path folder) {
+        return page(
+                ShownRecipe.await(CompletableFuture.failedFuture(failure), new JobId("sft-0001"), "request-7")
+                        .toCompletableFuture()
+                        .join(),
+                folder);
+    }
+
+    private static String page(ShownRecipe recipe, Path folder) {
         SampleCluster cluster = new SampleCluster().in(folder);
         JobView job = cluster.job("sft-0001", JobState.RUNNING, Trust.UNKNOWN);
         return RunPage.render(
@@ -31,13 +41,23 @@ class ShownRecipeTest {
                 ChartPanels.Run.of(job, new RunCurves()),
                 List.of(),
                 List.of(),
-                ShownRecipe.await(CompletableFuture.failedFuture(failure), job.id(), "request-7")
-                        .toCompletableFuture()
-                        .join(),
+                recipe,
                 PageRequest.EMPTY,
                 Completions.NONE,
                 Optional.empty(),
                 new ForkCache().tree(job, cluster.snapshot()));
+    }
+
+    @Test
+    void shouldNameTheModelTheTeacherAndTheFirstSourcesAsTextWithoutSecrets(@TempDir Path folder) {
+        Map<String, String> values = Map.of(
+                "model.init", "Qwen/Qwen3-0.6B",
+                "distill.teacher", "/srv/models/<b>big",
+                "data.train", "[{path: \"s3://ann:canary@store/a\"}" + ", {path: \"/b\"}".repeat(4) + "]");
+
+        assertThat(page(ShownRecipe.of(values), folder))
+                .contains(">Qwen/Qwen3-0.6B</span>", "<dt>Teacher</dt>", ">models/&lt;b&gt;big</span>", "and 2 more")
+                .doesNotContain("canary", "<b>");
     }
 
     @Test
