@@ -1,5 +1,6 @@
 package org.steelworks.core.halving;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.LinkedHashMap;
@@ -35,29 +36,35 @@ class HalvingRuleTest {
 
     private List<JobId> kept() {
         Map<JobId, HalvingRule.Verdict> verdicts = decide().verdicts();
-        return verdicts.keySet().stream().filter(id -> verdicts.get(id).kept()).toList();
+        return verdicts.keySet().stream()
+                .filter(id -> requireNonNull(verdicts.get(id)).kept())
+                .toList();
     }
 
     @Test
     void shouldKeepTheBestShareUntilOneSettingHasWon() {
         sweep(3, 1, 4, 1, 3, 2);
         assertThat(kept()).containsExactly(id(1), id(3));
-        assertThat(decide().verdicts().get(id(2)).reason())
+        assertThat(requireNonNull(decide().verdicts().get(id(2))).reason())
                 .hasToString("dropped in round 1 of 2: its setting ranked 3 of 4, and the sweep kept 2");
-        decide().verdicts().forEach((id, verdict) -> jobs.put(id, jobs.get(id).judged(verdict.kept())));
-        assertThat(jobs.get(id(1)).haltStep(100)).isEqualTo(31);
-        assertThat(jobs.get(id(0)).haltStep(100)).isEqualTo(100);
+        decide().verdicts()
+                .forEach((id, verdict) ->
+                        jobs.put(id, requireNonNull(jobs.get(id)).judged(verdict.kept())));
+        assertThat(requireNonNull(jobs.get(id(1))).haltStep(100)).isEqualTo(31);
+        assertThat(requireNonNull(jobs.get(id(0))).haltStep(100)).isEqualTo(100);
 
         change(1, point -> point.scored(0.9));
         assertThat(decide())
                 .isEqualTo(new HalvingRule.Decision(Map.of(), Map.of(id(1), ReasonCode.HALVING_WAITS.of(1))));
         change(3, point -> point.scored(0.8));
         assertThat(kept()).containsExactly(id(3));
-        assertThat(HalvingRule.droppedIn(decide().verdicts().get(id(1)).reason()))
+        assertThat(HalvingRule.droppedIn(
+                        requireNonNull(decide().verdicts().get(id(1))).reason()))
                 .isEqualTo(2);
-        assertThat(HalvingRule.droppedIn(decide().verdicts().get(id(3)).reason()))
+        assertThat(HalvingRule.droppedIn(
+                        requireNonNull(decide().verdicts().get(id(3))).reason()))
                 .isNull();
-        assertThat(jobs.get(id(3)).judged(true).haltStep(100)).isEqualTo(100);
+        assertThat(requireNonNull(jobs.get(id(3))).judged(true).haltStep(100)).isEqualTo(100);
     }
 
     @Test
@@ -106,10 +113,13 @@ class HalvingRuleTest {
     @Test
     void shouldWaitForAPointThatWasNeverSubmitted() {
         sweep(2, 1, 2, 1, 0);
-        SweepPoint last = jobs.remove(id(2)).point();
+        SweepPoint last = requireNonNull(jobs.remove(id(2))).point();
         assertThat(decide().verdicts()).isEmpty();
         assertThat(decide().waits().get(id(0))).isEqualTo(ReasonCode.HALVING_INCOMPLETE.of(1, "k"));
-        assertThat(HalvingRule.decide(jobs, List.of(last)).verdicts().get(id(1)).kept())
+        assertThat(requireNonNull(HalvingRule.decide(jobs, List.of(last))
+                                .verdicts()
+                                .get(id(1)))
+                        .kept())
                 .isTrue();
     }
 

@@ -32,7 +32,7 @@ class HalvingScheduleTest {
             long used = seeds * steps;
             int left = settings;
             for (long step : rounds) {
-                used += (left - left / 3) * seeds * step;
+                used += (left - left / 3) * (long) seeds * step;
                 left /= 3;
             }
             assertThat(left).isOne();

@@ -1,5 +1,7 @@
 package org.steelworks.core.simulation.invariant;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -53,7 +55,7 @@ final class SweepsKeepTheSamePoints implements Invariant {
     }
 
     private void follow(SimWorld world, JobEvent event) {
-        Point point = points.get(event.job());
+        Point point = requireNonNull(points.get(event.job()));
         if (event instanceof JobEvent.Paused paused) {
             point.pausedAt = paused.step();
             point.round = wentBack && paused.cause().is(ReasonCode.HALVING_ROUND) ? round(paused.cause()) : point.round;
@@ -98,19 +100,24 @@ final class SweepsKeepTheSamePoints implements Invariant {
         SweepPoint own = world.job(judged.job()).point;
         Map<Integer, List<Double>> scores = new TreeMap<>();
         for (SimJob job : world.jobs.stream().filter(each -> each.point != null).toList()) {
-            Point point = job.id == null ? null : points.get(job.id.value());
             require(
-                    point != null && (point.out || point.round > round || point.scores.containsKey(round)),
+                    job.id != null && points.containsKey(job.id.value()),
+                    () -> judged.job() + " is judged before all points are submitted");
+            Point point = requireNonNull(points.get(requireNonNull(job.id).value()));
+            require(
+                    point.out || point.round > round || point.scores.containsKey(round),
                     () -> judged.job() + " is judged before " + job.id + " has a score");
             boolean failedHere = point.failed && point.round == round && job.world.user.mayExist(job);
             if (failedHere || (point.scores.containsKey(round) && (!point.out || point.verdicts.containsKey(round)))) {
                 scores.computeIfAbsent(job.point.setting(), key -> new ArrayList<>())
-                        .add(failedHere ? Double.NaN : point.scores.get(round));
+                        .add(failedHere ? Double.NaN : requireNonNull(point.scores.get(round)));
             }
         }
         long better = scores.keySet().stream()
                 .filter(other -> {
-                    int order = Double.compare(standing(scores.get(other)), standing(scores.get(own.setting())));
+                    int order = Double.compare(
+                            standing(requireNonNull(scores.get(other))),
+                            standing(requireNonNull(scores.get(own.setting()))));
                     return order < 0 || (order == 0 && other < own.setting());
                 })
                 .count();

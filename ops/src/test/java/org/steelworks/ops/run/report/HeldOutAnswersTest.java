@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -22,6 +23,7 @@ import org.steelworks.ops.cli.finetune.TinyReasoner;
 import org.steelworks.ops.run.recipe.RunRecipes;
 import org.steelworks.ops.serve.ScriptedModel;
 import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.ReasoningTags;
 
 class HeldOutAnswersTest {
     @ParameterizedTest
@@ -117,7 +119,14 @@ class HeldOutAnswersTest {
     })
     void shouldWarnOfAStudentThatDoesNotEnd(boolean isShort, boolean teacherEnds, boolean studentEnds, boolean warns) {
         Function<Boolean, HeldOutAnswers> answers = ended -> new HeldOutAnswers(
-                isShort, 8, List.of(new HeldOutAnswers.Answer(0, "y", 8, 1, ended)), null, null, null, null, null);
+                isShort,
+                8,
+                List.of(new HeldOutAnswers.Answer(0, "y", 8, 1, ended)),
+                List.of(),
+                null,
+                Map.of(),
+                ReasoningTags.ANGLE,
+                null);
 
         BeforeAndAfter result = new BeforeAndAfter(
                 BeforeAndAfter.Score.LOSS,

@@ -23,7 +23,7 @@ final class BestCheckpoint {
 
     /**
      * Falls back on the newest checkpoint if none has a validation. The result's messages name each better step that
-     * was passed over.
+     * was skipped.
      *
      * @param searchRoot the run's folder, or its folder of checkpoints
      * @param check as in {@link CheckpointLocation#newest}

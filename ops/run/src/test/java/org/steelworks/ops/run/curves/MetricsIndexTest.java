@@ -90,7 +90,7 @@ class MetricsIndexTest {
         assertThat(index.best("validation_reward").orElseThrow().value()).isEqualTo(2);
         assertThat(index.best("validation_loss")).isEmpty();
         assertThat(index.best("unknown")).isEmpty();
-        for (long step = steps / 2 - 20; step <= steps / 2 + 20; step++) {
+        for (long step = steps / 2 - 20L; step <= steps / 2 + 20; step++) {
             assertThat(index.valueAt("loss", step)).isCloseTo(losses.get(step), withinPercentage(PARSING_PERCENT));
         }
         assertThat(index.valueAt("validation_reward", steps)).isNaN();
