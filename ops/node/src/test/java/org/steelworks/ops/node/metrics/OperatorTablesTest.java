@@ -1,4 +1,4 @@
-package org.steelworks.ops.jobs.prepare;
+package org.steelworks.ops.node.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,7 +12,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.id.JobId;
-import org.steelworks.ops.node.metrics.OperatorCounts;
 
 class OperatorTablesTest {
     @Test

@@ -1,4 +1,4 @@
-package org.steelworks.ops.jobs.prepare;
+package org.steelworks.ops.node.metrics;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -8,7 +8,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.LruMap;
-import org.steelworks.ops.node.metrics.OperatorCounts;
 
 /**
  * Reads and caches the per-operator counts shown on the pages of preprocessing jobs. Thread-safe. Blocks on disk I/O.
