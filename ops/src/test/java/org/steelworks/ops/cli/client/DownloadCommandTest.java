@@ -588,10 +588,14 @@ class DownloadCommandTest {
                         URI.create(server.url() + "/api/v1/jobs/" + run.job() + "/download"))
                 .header("Authorization", "Bearer " + server.admin)
                 .build();
-        assertThat(HttpClient.newHttpClient()
-                        .send(request, HttpResponse.BodyHandlers.ofFile(tar))
-                        .statusCode())
-                .isEqualTo(200);
+        HttpClient client = HttpClient.newHttpClient();
+        HttpResponse<byte[]> response;
+        // The status is 202 if the export takes more than a few seconds. The node holds each request for that time.
+        do {
+            response = client.send(request, HttpResponse.BodyHandlers.ofByteArray());
+        } while (response.statusCode() == 202);
+        assertThat(response.statusCode()).isEqualTo(200);
+        Files.write(tar, response.body());
         Process unpack = new ProcessBuilder("tar", "-xf", tar.toString(), "-C", clientDir.toString())
                 .redirectErrorStream(true)
                 .start();
