@@ -136,7 +136,7 @@ public final class SimJob {
     public boolean corrupted;
     /**
      * Whether a worker gave up a copy with a flipped bit, and was stopped before it could compare that copy. The run cannot
-     * detect such a flip (docs/internals/faults.md).
+     * detect such a flip (docs/internals/fault-tests.md).
      */
     public boolean lostFlippedCopy;
 
