@@ -97,6 +97,7 @@ record ComparedRuns(
                 IntStream.range(0, names.size())
                         .filter(run -> standings.get(run).flaw() != null)
                         .boxed()
-                        .collect(Collectors.toSet()));
+                        .collect(Collectors.toSet()),
+                standings.stream().map(Standing::droppedIn).toList());
     }
 }

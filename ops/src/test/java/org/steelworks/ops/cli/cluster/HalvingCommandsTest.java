@@ -2,6 +2,7 @@ package org.steelworks.ops.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -129,18 +130,25 @@ class HalvingCommandsTest {
                         steel(0, "job", "pretrain-0001").out())
                 .contains("the job has reached round 1 of 1 of its sweep; it waits for 1 other point"));
         train(7);
-        assertThat(Stream.of(train(0.5), train(0.6))).containsExactly("pretrain-0003", "pretrain-0004");
+        // The kept points overfit, and end with higher losses than the dropped ones had.
+        assertThat(Stream.of(train(8), train(9))).containsExactly("pretrain-0003", "pretrain-0004");
 
         assertThat(steel(0, "wait", "--group", "g").err())
                 .contains("Job pretrain-0001 stopped at step 5: dropped in round 1 of 1: its setting ranked 2 of 3");
         assertThat(steel(0, "compare", "--group", "g").out()).containsPattern("pretrain-0001 +1.0000 +5 +round 1 ");
-        assertThat(Mappers.JSON
-                        .readTree(steel(0, "compare", "--group", "g", "--json").out())
-                        .path("dropped_in_round"))
-                .hasToString("[1,1,null,null,1,1]");
+        JsonNode compared = Mappers.JSON.readTree(
+                steel(0, "compare", "--group", "g", "--json").out());
+        assertThat(compared.path("ranking"))
+                .extracting(id -> id.asText().substring("pretrain-000".length()))
+                .containsExactly("3", "4", "1", "5", "6", "2");
+        assertThat(compared.path("means"))
+                .extracting(mean -> mean.path("mean").asDouble())
+                .containsExactly(8.5, 5.0, 6.5);
+        assertThat(compared.path("dropped_in_round")).hasToString("[1,1,null,null,1,1]");
         Awaitility.await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(
                         send(HttpRequest.newBuilder(), "/ui/runs/pretrain-0001/group"))
-                .contains("round 1, step 5"));
+                .containsSubsequence(
+                        "href=\"/ui/runs/pretrain-0003\"", "href=\"/ui/runs/pretrain-0005\"", "round 1, step 5"));
 
         steel(0, "resume", "pretrain-0001");
         assertThat(train(0.1)).isEqualTo("pretrain-0001");

@@ -46,7 +46,14 @@ record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest r
         GroupPage page = new GroupPage(
                 new Words(language),
                 jobs,
-                new Ranking(metric, last, RecipeColumns.differing(recipes), Ranking.unrankedOf(jobs)),
+                new Ranking(
+                        metric,
+                        last,
+                        RecipeColumns.differing(recipes),
+                        Ranking.unrankedOf(jobs),
+                        jobs.stream()
+                                .map(job -> HalvingRule.droppedIn(job.cause()))
+                                .toList()),
                 request);
         String title = page.words.translate("group.heading", jobs.get(0).group());
         return new PageLayout(language, path(jobs.get(0))).withCharts(title, html -> {
@@ -167,14 +174,14 @@ record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest r
             }
         }
         sections.sortLinks(headings, sort, "group", request);
+        // Only the order of a metric is a ranking.
+        if (jobs.stream()
+                .flatMap(GroupPage::figures)
+                .map(LeadingMetric::name)
+                .anyMatch(sort.substring(descending ? 1 : 0)::equals)) {
+            order.sort(ranking.byStanding());
+        }
         if (!ranking.unranked().isEmpty()) {
-            // Only the order of a metric is a ranking.
-            if (jobs.stream()
-                    .flatMap(GroupPage::figures)
-                    .map(LeadingMetric::name)
-                    .anyMatch(sort.substring(descending ? 1 : 0)::equals)) {
-                order.sort(Comparator.comparing(ranking.unranked()::contains));
-            }
             html.element(
                     "p", words.translate("group.unranked", ranking.unranked().size()), "class", "note");
         }

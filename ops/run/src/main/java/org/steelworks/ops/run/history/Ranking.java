@@ -3,9 +3,11 @@ package org.steelworks.ops.run.history;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -21,10 +23,15 @@ import org.steelworks.ops.run.curves.MetricNames;
  * @param last each run's last value, or null if it has none
  * @param keys the recipe keys that differ, with each run's value
  * @param unranked the indexes of the failed and the doubtful runs, which come last and stay out of the means
- *
+ * @param droppedIn the round in which halving stopped each run, or null. Values of different rounds are not comparable,
+ *     so a run ranks after those that were kept longer.
  */
 public record Ranking(
-        String metric, List<LineChart.Point> last, Map<String, List<String>> keys, Set<Integer> unranked) {
+        String metric,
+        List<LineChart.Point> last,
+        Map<String, List<String>> keys,
+        Set<Integer> unranked,
+        List<Integer> droppedIn) {
     /** The keys that must differ between runs but change no result. */
     private static final Pattern NO_EFFECT = Pattern.compile("(checkpoint|track)\\..*");
 
@@ -47,11 +54,22 @@ public record Ranking(
     public List<Integer> order() {
         return IntStream.range(0, last.size())
                 .boxed()
-                .sorted(Comparator.<Integer, Boolean>comparing(unranked::contains)
+                .sorted(byStanding()
                         .thenComparing(
                                 last::get,
                                 Comparator.nullsLast(Comparator.comparingDouble(point -> cost(point.value())))))
                 .toList();
+    }
+
+    /** Orders the indexes of runs by what counts before their values. */
+    public Comparator<Integer> byStanding() {
+        return Comparator.<Integer, Boolean>comparing(unranked::contains)
+                .thenComparing(run -> last.get(run) == null)
+                .thenComparing(this::lastRound, Comparator.reverseOrder());
+    }
+
+    private int lastRound(int run) {
+        return Objects.requireNonNullElse(droppedIn.get(run), Integer.MAX_VALUE);
     }
 
     private double cost(double value) {
@@ -74,6 +92,7 @@ public record Ranking(
     /** The settings, best first. Empty unless the seeds differ. */
     public List<Mean> means() {
         Map<Map<String, String>, List<LineChart.Point>> bySetting = new LinkedHashMap<>();
+        Map<Map<String, String>, Integer> lastRounds = new HashMap<>();
         for (int run = 0; run < last.size(); run++) {
             Map<String, String> setting = new LinkedHashMap<>();
             for (String key : settingKeys()) {
@@ -81,11 +100,13 @@ public record Ranking(
             }
             if (last.get(run) != null && !unranked.contains(run) && keys.containsKey("train.seed")) {
                 bySetting.computeIfAbsent(setting, unused -> new ArrayList<>()).add(last.get(run));
+                lastRounds.merge(setting, lastRound(run), Math::max);
             }
         }
         return bySetting.entrySet().stream()
                 .map(entry -> mean(entry.getKey(), entry.getValue()))
-                .sorted(Comparator.comparingDouble(mean -> cost(mean.mean())))
+                .sorted(Comparator.comparing((Mean mean) -> lastRounds.get(mean.setting()), Comparator.reverseOrder())
+                        .thenComparingDouble(mean -> cost(mean.mean())))
                 .toList();
     }
 
