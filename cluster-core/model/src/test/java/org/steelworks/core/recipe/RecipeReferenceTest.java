@@ -4,6 +4,8 @@ import static org.steelworks.core.testkit.ReferencePage.code;
 import static org.steelworks.core.testkit.ReferencePage.escape;
 
 import java.io.IOException;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +15,8 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.testkit.ReferencePage;
 
 class RecipeReferenceTest {
+    private static final String TRAINING_KINDS = "pretrain, sft, dpo, grpo";
+
     @Test
     void shouldDocumentEveryKey() throws IOException {
         ReferencePage page = new ReferencePage("Recipe keys");
@@ -20,16 +24,19 @@ class RecipeReferenceTest {
                 + " `--set key=value` overrides a key. An unknown key is refused with its line and the nearest known key."
                 + " The guides to [pretraining](../guides/pretraining.md) and [fine-tuning](../guides/fine-tuning-recipes.md)"
                 + " explain how to choose the values.");
+        page.paragraph("Each section names the kinds of job that take its keys. A key that differs has its own kinds in"
+                + " parentheses. *Training* stands for pretrain, sft, dpo and grpo.");
         Map<String, List<RecipeKey>> sections = RecipeKeys.all().stream()
                 .collect(Collectors.groupingBy(RecipeReferenceTest::section, LinkedHashMap::new, Collectors.toList()));
         sections.forEach((section, keys) -> {
             page.heading(2, section);
-            page.table("Key", "Kinds", "Values", "Default", "Meaning");
+            String usualKinds = mostFrequentKinds(keys);
+            page.paragraph("Kinds: " + usualKinds + ".");
+            page.table("Key", "Values", "Default", "Meaning");
             for (RecipeKey key : keys) {
                 page.row(
-                        code(key.path()),
-                        kinds(key),
-                        escape(key.type().describeAllowed()),
+                        code(key.path()) + (kinds(key).equals(usualKinds) ? "" : " (" + kinds(key) + ")"),
+                        escape(values(key)),
                         formatDefault(key),
                         escape(key.description()));
             }
@@ -45,7 +52,31 @@ class RecipeReferenceTest {
     private static String kinds(RecipeKey key) {
         return key.kinds().size() == RunKind.values().length
                 ? "all"
-                : key.kinds().stream().sorted().map(RunKind::key).collect(Collectors.joining(", "));
+                : key.kinds().stream()
+                        .sorted()
+                        .map(RunKind::key)
+                        .collect(Collectors.joining(", "))
+                        .replace(TRAINING_KINDS, "training");
+    }
+
+    private static String mostFrequentKinds(List<RecipeKey> keys) {
+        List<String> kinds = keys.stream().map(RecipeReferenceTest::kinds).toList();
+        return Collections.max(kinds, Comparator.comparingInt(each -> Collections.frequency(kinds, each)));
+    }
+
+    /** Turns the phrase that error messages use into a table's notation, such as "integer ≥ 1". */
+    private static String values(RecipeKey key) {
+        return key.type()
+                .describeAllowed()
+                .replaceFirst("^one of ", "")
+                .replace("a list, each element ", "list, each ")
+                .replace("a whole number", "integer")
+                .replaceAll("\\ba (?=number|path|hub name|string|list|name|map|pattern)", "")
+                .replaceAll("(?:of )?at least (?=\\d)", "≥ ")
+                .replaceAll("and at most (?=\\d)", "and ≤ ")
+                .replaceAll("above (?=\\d)", "> ")
+                .replaceAll("below (?=\\d)", "< ")
+                .replaceAll("(?<=\\d)\\.0\\b", "");
     }
 
     private static String formatDefault(RecipeKey key) {
