@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.cli.CliRun;
 
-/** Runs the uses of {@code steel prepare} that {@code docs/guides/cleaning.md} describes. */
+/** Runs the uses of {@code steel prepare} that {@code docs/guides/data.md} describes. */
 class CleaningGuideTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String FERRY = "How many goats does the ferry carry across the river?";
