@@ -50,7 +50,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "A ratio is the Steelworks figure divided by the baseline figure of the same pair of runs."
-                    + " The median over all pairs is printed. docs/reference/benchmark-method.md describes the"
+                    + " The median over all pairs is printed. docs/reference/benchmarks.md describes the"
                     + " method and the results."
         })
 public final class BenchCommand implements Runnable {

@@ -22,8 +22,9 @@ import org.steelworks.ops.node.http.RunningServer;
 import org.steelworks.ops.run.curves.SampleSteps;
 
 /**
- * Measures the dashboard in a real browser, and prints the times. Runs only when selected by name, as
- * docs/reference/benchmarks.md shows.
+ * Measures the dashboard in a real browser, and prints the times. Runs only when selected by name:
+ * {@code mvn test -pl ops/node -am -Dtest=DashboardTimings -Dsteel.test.tier=4
+ * -Dsurefire.failIfNoSpecifiedTests=false}.
  */
 @Timeout(900)
 class DashboardTimings {
