@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.access;
 
+import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.steelworks.core.job.JobView;
@@ -24,7 +25,7 @@ public record Permissions(BiPredicate<String, String> routes, Predicate<JobView>
         return jobs.test(job) ? this : NONE;
     }
 
-    public Permissions without(String refusedPath) {
-        return new Permissions(routes.and((method, path) -> !path.equals(refusedPath)), jobs);
+    public Permissions without(Set<String> refusedPaths) {
+        return new Permissions(routes.and((method, path) -> !refusedPaths.contains(path)), jobs);
     }
 }

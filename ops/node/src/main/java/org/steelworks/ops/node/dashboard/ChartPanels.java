@@ -14,6 +14,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.ops.admin.support.Redaction;
 import org.steelworks.ops.node.access.Permissions;
 import org.steelworks.ops.node.http.CurvesRoute;
+import org.steelworks.ops.node.http.HistoryRoutes;
 import org.steelworks.ops.node.http.RunCurves;
 import org.steelworks.ops.run.curves.CurveAxis;
 import org.steelworks.ops.run.curves.MetricNames;
@@ -209,7 +210,7 @@ record ChartPanels(Html html, Words words, Permissions permissions) {
         JobView first = runs.get(0).job();
         boolean opensSamples = runs.size() == 1
                 && name.equals(MetricNames.LOSS)
-                && permissions.allows("GET", "/ui/runs/" + first.id() + "/samples");
+                && permissions.allows("GET", HistoryRoutes.samplesPath(first));
         html.open("section", "id", "chart-" + name, "data-section", "", "class", "panel")
                 .element("h2", title);
         String validation = MetricNames.validationOf(name);

@@ -218,35 +218,23 @@ public final class Dashboard {
     }
 
     private CompletionStage<HttpResponse> run(Call call) {
-        return state.snapshot().thenCompose(snapshot -> run(call, snapshot, findJob(snapshot, call)));
+        return state.snapshot().thenCompose(snapshot -> {
+            JobView job = findJob(snapshot, call);
+            return history.withInputAccess(call, job)
+                    .thenComposeAsync(checked -> run(checked, snapshot, job), blockingExecutor);
+        });
     }
 
-    private CompletionStage<HttpResponse> run(Call request, ClusterSnapshot snapshot, JobView job) {
-        return history.withForkAccess(request, job)
-                .thenComposeAsync(
-                        call -> {
-                            return visibleReport(call, job)
-                                    .thenComposeAsync(
-                                            report -> visibleCompletions(call, job)
-                                                    .thenCombineAsync(
-                                                            ShownRecipe.await(
-                                                                    history.recipeValues(job),
-                                                                    job.id(),
-                                                                    call.requestId()),
-                                                            (completions, recipe) -> page(
-                                                                    call,
-                                                                    200,
-                                                                    runPage(
-                                                                            call,
-                                                                            snapshot,
-                                                                            job,
-                                                                            completions,
-                                                                            report,
-                                                                            recipe)),
-                                                            blockingExecutor),
-                                            blockingExecutor);
-                        },
-                        blockingExecutor);
+    private CompletionStage<HttpResponse> run(Call call, ClusterSnapshot snapshot, JobView job) {
+        CompletionStage<ShownRecipe> shownRecipe =
+                ShownRecipe.await(history.recipeValues(job), job.id(), call.requestId());
+        CompletionStage<Completions> shownCompletions = visibleCompletions(call, job);
+        return visibleReport(call, job)
+                .thenCompose(report -> shownCompletions.thenCombineAsync(
+                        shownRecipe,
+                        (completions, recipe) ->
+                                page(call, 200, runPage(call, snapshot, job, completions, report, recipe)),
+                        blockingExecutor));
     }
 
     /** Completes with null if the run has completions that the caller may not read. They contain its prompts. */

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -16,6 +17,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,7 +43,8 @@ public final class HistoryRoutes {
 
     private static final Set<String> FORK_FIELDS = Set.of("at", "set", "skip", "cooldown", "dir", "name", "priority");
 
-    private static final int FORK_ACCESS_TIMEOUT_S = 2;
+    private static final long INPUT_CHECK_WAIT_MS = 500;
+    private static final Duration INPUT_CHECK_LIFETIME = Duration.ofMinutes(2);
     private static final Logger LOG = LoggerFactory.getLogger(HistoryRoutes.class);
 
     private final JobClient jobs;
@@ -49,6 +53,19 @@ public final class HistoryRoutes {
     private final Executor blocking;
     private final ChildTasks tasks;
     private final Map<JobId, Map<String, String>> recipeValues = Collections.synchronizedMap(new LruMap<>(1024));
+    private final Map<Reader, InputChecks> inputChecks = Collections.synchronizedMap(new LruMap<>(1024));
+
+    private record Reader(JobOwner token, JobId job) {}
+
+    /**
+     * @param refused the paths of the requests that the API would refuse. It never fails
+     * @param previous what counts as refused until then
+     */
+    private record InputChecks(CompletableFuture<Set<String>> refused, Set<String> previous, long startedNs) {
+        boolean isStale() {
+            return refused.isDone() && System.nanoTime() - startedNs > INPUT_CHECK_LIFETIME.toNanos();
+        }
+    }
 
     /**
      * One page of a step's samples.
@@ -79,13 +96,7 @@ public final class HistoryRoutes {
         JsonBody body = JsonBody.of(call).rejectUnknownFields(FORK_FIELDS);
         ForkRequest request = request(body);
         return jobs.job(call.job())
-                .thenCompose(job -> accessGuard.check(call, () -> job, access -> {
-                    access.requireRun("job " + job.id(), folder(job));
-                    if (!request.modelOverrides().isEmpty()) {
-                        access.requireOptions(request.modelOverrides(), folder(job));
-                    }
-                    return job;
-                }))
+                .thenCompose(job -> requireForkAccess(call, job, request.modelOverrides()))
                 .thenCompose(job -> read(new RunQuery.ForkRecipe(folder(job), request))
                         .thenApply(recipe -> new SubmitRoute.Request(
                                 call.header("Idempotency-Key").orElse(null),
@@ -107,26 +118,62 @@ public final class HistoryRoutes {
         return "/api/v1/jobs/" + job.id() + "/fork";
     }
 
+    public static String samplesPath(JobView job) {
+        return "/ui/runs/" + job.id() + "/samples";
+    }
+
     /**
-     * Returns the call without the permission to fork a job whose folder the caller may not read. A fork also checks the
-     * run's inputs, which takes a child process and is too slow for a live page. If the check has no answer in time, the
-     * permission stays.
+     * Returns the call without the permissions to fork a job and to list its samples, as far as the caller may not read
+     * its inputs. The checks take child processes, so a page waits only briefly and then uses their previous result.
+     * The token that submitted the job has already passed them.
      */
-    public CompletionStage<Call> withForkAccess(Call call, JobView job) {
+    public CompletionStage<Call> withInputAccess(Call call, JobView job) {
         JobOwner caller = call.principal().owner();
-        if (!caller.confined() || caller.owns(job) || !call.permissions().allows("POST", forkPath(job))) {
+        if (!caller.confined()
+                || caller.owns(job)
+                || !job.trains()
+                || !call.permissions().allows("POST", forkPath(job))) {
             return CompletableFuture.completedFuture(call);
         }
-        return accessGuard
-                .check(call, () -> true, access -> access.reads().allows(folder(job)))
-                .thenApply(readable ->
-                        readable ? call : call.with(call.permissions().without(forkPath(job))))
-                .exceptionally(failure -> {
-                    LOG.debug("It is unknown whether '{}' may fork job {}", caller.name(), job.id(), failure);
-                    return call;
-                })
-                .toCompletableFuture()
-                .completeOnTimeout(call, FORK_ACCESS_TIMEOUT_S, TimeUnit.SECONDS);
+        InputChecks checks = inputChecks.compute(new Reader(caller, job.id()), (reader, last) -> {
+            if (last == null) {
+                return checkInputs(call, job, Set.of(forkPath(job), samplesPath(job)));
+            }
+            return last.isStale() ? checkInputs(call, job, last.refused().join()) : last;
+        });
+        return checks.refused()
+                .copy()
+                .completeOnTimeout(checks.previous(), INPUT_CHECK_WAIT_MS, TimeUnit.MILLISECONDS)
+                .thenApply(refused -> call.with(call.permissions().without(refused)));
+    }
+
+    private InputChecks checkInputs(Call call, JobView job, Set<String> previous) {
+        CompletionStage<Stream<String>> fork = refusal(forkPath(job), requireForkAccess(call, job, List.of()));
+        CompletionStage<Stream<String>> samples = refusal(samplesPath(job), requireDataAccess(call, job));
+        return new InputChecks(
+                fork.thenCombine(samples, Stream::concat)
+                        .thenApply(paths -> paths.collect(Collectors.toSet()))
+                        .toCompletableFuture(),
+                previous,
+                System.nanoTime());
+    }
+
+    /** Completes with the path if its check fails. */
+    private static CompletionStage<Stream<String>> refusal(String path, CompletionStage<JobView> check) {
+        return check.thenApply(allowed -> Stream.<String>empty()).exceptionally(failure -> {
+            LOG.debug("A page does not offer {}", path, failure);
+            return Stream.of(path);
+        });
+    }
+
+    private CompletionStage<JobView> requireForkAccess(Call call, JobView job, List<String> modelOverrides) {
+        return accessGuard.check(call, () -> job, access -> {
+            access.requireRun("job " + job.id(), folder(job));
+            if (!modelOverrides.isEmpty()) {
+                access.requireOptions(modelOverrides, folder(job));
+            }
+            return job;
+        });
     }
 
     private static ForkRequest request(JsonBody body) {

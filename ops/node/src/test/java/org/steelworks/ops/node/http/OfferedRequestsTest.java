@@ -1,9 +1,12 @@
 package org.steelworks.ops.node.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.net.http.HttpRequest;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -17,9 +20,12 @@ import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.node.ClusterView;
+import org.steelworks.data.growth.DataRecord;
 import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.run.curves.SampleSteps;
+import org.steelworks.ops.run.folder.RunDataFile;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Compares the requests that pages offer to a token with the API's answers to that token. */
 @Timeout(180)
@@ -50,7 +56,7 @@ class OfferedRequestsTest {
 
             String stranger = node.token("other", Role.SUBMITTER);
             assertThat(offered(node, pages, node.token(Role.VIEWER))).isEmpty();
-            assertThat(offered(node, pages, stranger)).containsExactly(samples);
+            assertThat(offered(node, pages, stranger)).isEmpty();
             assertThat(offered(node, pages, node.token(Role.SUBMITTER)))
                     .containsExactlyInAnyOrder(
                             "POST " + api + "/stop",
@@ -66,11 +72,58 @@ class OfferedRequestsTest {
                     List.of(node.token(Role.VIEWER), stranger, node.token(Role.SUBMITTER), node.token(Role.OPERATOR))) {
                 Set<String> hidden = new TreeSet<>(all);
                 hidden.removeAll(offered(node, pages, token));
+                // The simulated run has no samples, which is the first objection to another submitter's request.
+                if (!token.equals(node.token(Role.VIEWER))) {
+                    hidden.remove(samples);
+                }
                 for (String request : hidden) {
                     assertThat(status(node, request, token)).as(request).isEqualTo(403);
                 }
             }
         }
+    }
+
+    @Test
+    void shouldOfferNeitherAForkNorSamplesOfDataOutsideTheReadRoots(@TempDir Path folder) throws Exception {
+        try (ConfinedServer node = new ConfinedServer(folder)) {
+            node.server.scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 2)));
+            String token = node.token(Role.SUBMITTER);
+            String closed = startReadableRun(node, "closed", node.outside);
+            String open = startReadableRun(node, "open", Files.createDirectories(node.readRoot.resolve("shards")));
+
+            assertThat(offered(node, List.of("/ui/runs/" + closed), token)).isEmpty();
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() -> assertThat(offered(node, List.of("/ui/runs/" + open), token))
+                            .containsExactlyInAnyOrderElementsOf(historyRequests(open)));
+            for (String request : historyRequests(closed)) {
+                assertThat(status(node, request, token)).as(request).isEqualTo(403);
+            }
+            assertThat(offered(node, List.of("/ui/runs/" + closed), token)).isEmpty();
+        }
+    }
+
+    private static List<String> historyRequests(String job) {
+        return List.of("POST /api/v1/jobs/" + job + "/fork", "GET /ui/runs/" + job + "/samples");
+    }
+
+    /** Starts an administrator's job in a folder that every token may read, and returns its id. */
+    private static String startReadableRun(ConfinedServer node, String name, Path data) throws Exception {
+        TinyModel.write(node.readRoot.resolve(name));
+        String recipe = RunningServer.RECIPE
+                        .replace(
+                                "tiny.json",
+                                node.readRoot.resolve(name + "/config.json").toString())
+                        .replace("shards", data.toString())
+                + "cluster: {workers: {max: 1}}\n";
+        node.submit(node.server.admin, recipe, "dir", node.writeRoot.resolve(name))
+                .hasStatus(202);
+        RunRequest run = node.server.nextRun();
+        ConfinedServer.write(run.dir().resolve("recipe.resolved.yaml"), recipe);
+        ConfinedServer.write(run.dir().resolve("ledger.jsonl"), "");
+        RunDataFile.write(run.dir(), new DataRecord(List.of(List.of()), List.of()));
+        node.server.pollUntil("/api/v1/status", status -> status.findValuesAsText("id")
+                .contains(run.job().value()));
+        return run.job().value();
     }
 
     /** Starts the submitter's job on a node with one worker, and returns its id. */
