@@ -189,6 +189,11 @@ public enum ReasonCode {
             + " raise grpo.temperature"),
     GPUS_IDLE("the GPUs wait for {0} % of each step, while gradients are summed and weights are updated. In a new run,"
             + " each of these settings would lower that share: {1}"),
+    HIGH_RATE(
+            "the learning rate {0} is far above the usual range of {1}, {2} to {3}, so the model may lose what it has learnt"),
+    LOWER_KEY("{0}: lower {1}"),
+    WITH_LORA("{0} with LoRA"),
+    IN_ENVIRONMENT("{0} in an environment"),
     UNTEMPERED_LOSS("this run keeps the loss of the earlier release that accepted it or its parent: it samples at"
             + " grpo.temperature {0}, but trains the policy at temperature 1. To train the sampled policy, start a new"
             + " run, for example with model.init: RUN@STEP"),

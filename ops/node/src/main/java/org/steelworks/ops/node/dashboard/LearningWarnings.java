@@ -32,7 +32,7 @@ record LearningWarnings(Html html, Words words) {
         if (kind.isFineTuning()) {
             RunInputCopies.storedModel(dir)
                     .flatMap(model -> checkLearningRate(kind, model, dir))
-                    .ifPresent(warning -> render(Reason.plain(warning.text())));
+                    .ifPresent(warning -> render(warning.reason()));
         }
     }
 

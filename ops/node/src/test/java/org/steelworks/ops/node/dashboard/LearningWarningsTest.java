@@ -27,6 +27,8 @@ class LearningWarningsTest {
     @TempDir
     Path run;
 
+    private Language language = Language.EN;
+
     private String page(long step) {
         JobView job = new JobView(
                 new JobId("grpo-0001"),
@@ -54,7 +56,7 @@ class LearningWarningsTest {
                 null);
         SampleCluster cluster = new SampleCluster();
         return RunPage.render(
-                Language.EN,
+                language,
                 job,
                 cluster.snapshot(),
                 ChartPanels.Run.of(job, new RunCurves()),
@@ -91,5 +93,8 @@ class LearningWarningsTest {
         assertThat(pageWithRecipe(train)).contains("Warning", "3.0e-03 is far above the usual range of GRPO");
         assertThat(pageWithRecipe(train + "lora: {rank: 4}\n")).doesNotContain("Warning");
         assertThat(pageWithRecipe("train: [")).doesNotContain("Warning");
+
+        language = Language.ZH;
+        assertThat(pageWithRecipe(train)).contains("学习率 3.0e-03 远高于").doesNotContain("far above");
     }
 }

@@ -31,25 +31,25 @@ import org.steelworks.core.spec.TrainSpec;
 /** Warns of training settings that are valid but probably unintended. No warning stops a run. */
 public final class SettingsRule {
     /** Published recipes for full fine-tuning use 5e-6 to 1e-4 for SFT and 5e-7 to 5e-6 for DPO. */
-    private static final LearningRateLimits SFT = new LearningRateLimits("1e-5 to 1e-4", 2e-4, 5e-3);
+    private static final LearningRateLimits SFT = new LearningRateLimits("1e-5", "1e-4", 2e-4, 5e-3);
 
-    private static final LearningRateLimits DPO = new LearningRateLimits("5e-7 to 5e-6", 2e-5, 2e-4);
+    private static final LearningRateLimits DPO = new LearningRateLimits("5e-7", "5e-6", 2e-5, 2e-4);
 
     /**
      * An adapter starts at zero and has few parameters, so published LoRA recipes use learning rates about ten times
      * higher.
      */
-    private static final LearningRateLimits LORA_SFT = new LearningRateLimits("1e-4 to 1e-3", 5e-3, 5e-2);
+    private static final LearningRateLimits LORA_SFT = new LearningRateLimits("1e-4", "1e-3", 5e-3, 5e-2);
 
-    private static final LearningRateLimits LORA_DPO = new LearningRateLimits("5e-6 to 5e-5", 5e-4, 5e-3);
+    private static final LearningRateLimits LORA_DPO = new LearningRateLimits("5e-6", "5e-5", 5e-4, 5e-3);
 
     /** GRPO is usually run at about 1e-6. {@code steel finetune} chooses up to 2e-5, and with LoRA up to 4.2e-4. */
-    private static final LearningRateLimits GRPO = new LearningRateLimits("1e-6 to 2e-5", 5e-5, 1e-3);
+    private static final LearningRateLimits GRPO = new LearningRateLimits("1e-6", "2e-5", 5e-5, 1e-3);
 
-    private static final LearningRateLimits LORA_GRPO = new LearningRateLimits("1e-5 to 5e-4", 1e-3, 5e-3);
+    private static final LearningRateLimits LORA_GRPO = new LearningRateLimits("1e-5", "5e-4", 1e-3, 5e-3);
 
     /** LoRA on the episodes of granite-4.0-350m learnt at 4e-5, and stopped answering after one step at 3e-4. */
-    private static final LearningRateLimits LORA_EPISODES = new LearningRateLimits("1e-5 to 1e-4", 2e-4, 5e-3);
+    private static final LearningRateLimits LORA_EPISODES = new LearningRateLimits("1e-5", "1e-4", 2e-4, 5e-3);
 
     /** A template's markers around a turn and its reply take about this many tokens. */
     private static final int MIN_TOKENS_PER_TURN = 8;
@@ -60,7 +60,7 @@ public final class SettingsRule {
      */
     private static final long TOY_PARAMETERS = 10_000_000;
 
-    private record LearningRateLimits(String typicalRange, double max, double toyMax) {}
+    private record LearningRateLimits(String typicalLow, String typicalHigh, double max, double toyMax) {}
 
     /**
      * One finding.
@@ -68,8 +68,13 @@ public final class SettingsRule {
      * @param key the recipe key to change
      * @param problem the problem and its consequence
      * @param hint the remedy
+     * @param reason the finding for a page to translate, or an empty reason if no page shows it
      */
-    public record Warning(String key, String problem, String hint) {
+    public record Warning(String key, String problem, String hint, Reason reason) {
+        public Warning(String key, String problem, String hint) {
+            this(key, problem, hint, Reason.NONE);
+        }
+
         /** The finding as one line. */
         public String text() {
             return key + ": " + problem + ". " + hint;
@@ -309,15 +314,15 @@ public final class SettingsRule {
         if (lr <= (isToy ? rates.toyMax() : rates.max())) {
             return Optional.empty();
         }
-        return warning(
-                "train.optimizer.lr",
-                format(
-                        "the learning rate %.1e is far above the usual range of %s, %s, so the model may lose what it has"
-                                + " learnt",
-                        lr,
-                        kind.name() + (lora ? " with LoRA" : "") + (hasEnvironment ? " in an environment" : ""),
-                        rates.typicalRange()),
-                isToy ? format("Lower it; a model this small takes up to %.0e", rates.toyMax()) : "Lower it");
+        Reason method = lora ? ReasonCode.WITH_LORA.of(kind.name()) : Reason.plain(kind.name());
+        Reason problem = ReasonCode.HIGH_RATE.of(
+                format("%.1e", lr),
+                hasEnvironment ? ReasonCode.IN_ENVIRONMENT.of(method) : method,
+                rates.typicalLow(),
+                rates.typicalHigh());
+        String key = "train.optimizer.lr";
+        String hint = isToy ? format("Lower it; a model this small takes up to %.0e", rates.toyMax()) : "Lower it";
+        return Optional.of(new Warning(key, problem.english(), hint, ReasonCode.LOWER_KEY.of(problem, key)));
     }
 
     /** Warns if an episode's tokens cannot hold its turns, or if all named rewards have the weight 0. */
