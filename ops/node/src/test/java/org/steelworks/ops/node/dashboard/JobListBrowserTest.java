@@ -2,9 +2,11 @@ package org.steelworks.ops.node.dashboard;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.microsoft.playwright.Page;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -28,7 +30,6 @@ import org.steelworks.ops.run.curves.SampleSteps;
 @Timeout(300)
 @Tag("needs-chromium")
 class JobListBrowserTest {
-    private static final Path SCREENSHOTS = Path.of("target", "pictures");
     private static final String NAMES = "#jobs tbody .job > a";
 
     @Test
@@ -60,6 +61,9 @@ class JobListBrowserTest {
                 BrowserSession viewer = browser.newAccessibilitySession(language, 1280, 900);
                 Page page = viewer.page();
                 viewer.signIn(server.url(), token);
+                // The page learns of the last loss and of the worker a moment after the test has sent them.
+                assertThat(page.locator("#jobs")).containsText("0.5000");
+                assertThat(page.locator("#workers")).containsText("node-1/w0");
 
                 page.click(".sorting a[href*='sort=metric']");
                 assertThat(page.locator(NAMES)).hasText(new String[] {"<b>low", "run middle", "run high"});
@@ -92,12 +96,9 @@ class JobListBrowserTest {
     private static void inspect(BrowserSession session, String name) {
         for (int width : new int[] {1280, 390}) {
             session.page().setViewportSize(width, 900);
-            session.page().evaluate("scrollTo(0, 0)");
-            session.page()
-                    .screenshot(new Page.ScreenshotOptions()
-                            .setFullPage(true)
-                            .setPath(SCREENSHOTS.resolve(name + "-" + width + ".png")));
-            assertThat(session.cutOff()).as(name).isEmpty();
+            await().pollInSameThread()
+                    .atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() -> assertThat(session.cutOff()).as(name).isEmpty());
         }
         assertThat(session.page().locator("button[data-call]")).hasCount(0);
     }

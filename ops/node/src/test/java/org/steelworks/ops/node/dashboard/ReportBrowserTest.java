@@ -69,6 +69,8 @@ class ReportBrowserTest {
             BrowserSession visit = browser.newAccessibilitySession("en-GB", 1280, 900);
             Page page = visit.page();
             visit.signIn(server.url(), server.admin);
+            // The pages learn of a job a moment after the scheduler has started it.
+            assertThat(page.locator("#jobs")).containsText("cafe");
             String url = server.url() + "/ui/runs/" + run.job();
 
             page.navigate(url);
