@@ -43,11 +43,11 @@ record CheckpointsSection(Html html, Words words) {
                             .descendingSet())
                     : List.of();
             Page<Long> page = Page.of(steps, request.page(ID), ROWS);
-            table(
-                    curves,
-                    page.rows(),
-                    AuditFile.read(run),
-                    folder.startsWith(run) && DownloadButton.isAllowed(job, request.permissions()));
+            boolean downloadable = folder.startsWith(run) && DownloadButton.isAllowed(job, request.permissions());
+            if (downloadable && !steps.isEmpty()) {
+                DownloadButton.renderForms(html, words, curves, recipe);
+            }
+            table(curves, page.rows(), AuditFile.read(run), downloadable);
             sections.renderPagination(page, ID, ID, request);
         } catch (IOException e) {
             html.element("p", e.getMessage(), "class", "reason bad");

@@ -139,7 +139,8 @@ record JobRows(Html html, Words words, ClusterSnapshot snapshot) {
                         .close("div")
                         .toString(),
                 badges.entrySet().stream()
-                        .map(badge -> "<div>" + Words.count(badge.getValue()) + " × " + badge.getKey() + "</div>")
+                        .map(badge -> "<div class=\"tally\">" + Words.count(badge.getValue()) + " × " + badge.getKey()
+                                + "</div>")
                         .collect(Collectors.joining()),
                 groupLink(oldest, words.translate("group.size", Words.count(jobs.size()))),
                 progressBar(JobListSection.step(jobs), JobListSection.steps(jobs)),

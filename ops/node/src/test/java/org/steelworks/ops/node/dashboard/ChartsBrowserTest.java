@@ -152,6 +152,12 @@ class ChartsBrowserTest {
         page.mouse().up();
     }
 
+    private APIResponse download(String url) {
+        return await().pollInSameThread()
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> page.request().get(url), response -> response.status() != 202);
+    }
+
     private void checkBothWidths(String name) {
         for (int width : List.of(1440, 390)) {
             page.setViewportSize(width, 900);
@@ -255,15 +261,13 @@ class ChartsBrowserTest {
         Locator older = page.locator("#checkpoints tr[data-row='10']");
         assertThat(older).containsText("steel fork " + doubtful.job() + " --at 10");
 
+        assertThat(page.locator("#forms a")).hasText(new String[] {"Download best step"});
+        String best = server.url() + page.getAttribute("#forms a", "href");
+        Assertions.assertThat(download(best).text()).contains("- step 10 of recipe");
+
         String url = server.url() + older.locator("a").getAttribute("href");
-        APIResponse archive = await().pollInSameThread()
-                .atMost(Duration.ofMinutes(1))
-                .until(() -> page.request().get(url), response -> response.status() != 202);
-        Assertions.assertThat(archive.text()).contains("- step 10 of recipe");
-        APIResponse missing = await().pollInSameThread()
-                .atMost(Duration.ofMinutes(1))
-                .until(() -> page.request().get(url + "0"), response -> response.status() != 202);
-        Assertions.assertThat(missing.text()).contains("has no checkpoint of step 100");
+        Assertions.assertThat(download(url).text()).contains("- step 10 of recipe");
+        Assertions.assertThat(download(url + "0").text()).contains("has no checkpoint of step 100");
         checkBothWidths("checkpoints");
     }
 
