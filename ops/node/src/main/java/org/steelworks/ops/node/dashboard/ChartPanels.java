@@ -1,7 +1,6 @@
 package org.steelworks.ops.node.dashboard;
 
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,8 +57,10 @@ record ChartPanels(Html html, Words words, Permissions permissions) {
             Map<String, List<String>> shown = new LinkedHashMap<>();
             keys.forEach((key, values) -> shown.put(
                     key,
-                    Collections.singletonList(values.get(run) == null ? null : Redaction.redact(values.get(run)))));
-            return new Run(job, index, latest, scores, RecipeLabels.setting(shown, 0), note, marks);
+                    values.stream()
+                            .map(value -> value == null ? null : Redaction.redact(value))
+                            .toList()));
+            return new Run(job, index, latest, scores, RecipeLabels.setting(shown, run), note, marks);
         }
 
         /** Returns the name of the run's validation metric, or empty if it has none. */

@@ -61,11 +61,21 @@ public final class RecipeLabels {
         List<String> parts = keys.entrySet().stream()
                 .filter(key ->
                         Ranking.changesResults(key.getKey()) && key.getValue().get(run) != null)
+                .filter(key -> differInShort(key.getValue()))
                 .map(key -> key.getKey().replaceFirst("^train\\.", "") + "="
                         + shortValue(RecipeColumns.unquoted(key.getValue().get(run))))
                 .toList();
         return Stream.concat(parts.stream().limit(MAX_KEYS), parts.size() > MAX_KEYS ? Stream.of("…") : Stream.of())
                 .collect(Collectors.joining(" "));
+    }
+
+    /** Values that look alike when shortened, such as two uploads of one name, would only push out a telling one. */
+    private static boolean differInShort(List<String> values) {
+        return values.stream()
+                        .map(value -> Optional.ofNullable(value).map(text -> shortValue(RecipeColumns.unquoted(text))))
+                        .distinct()
+                        .count()
+                > 1;
     }
 
     private static String shortValue(String value) {

@@ -52,6 +52,7 @@ class RecipeLabelsTest {
     void shouldLabelARunWithTheFirstValuesThatCanChangeItsResult() {
         Map<String, List<String>> keys = new LinkedHashMap<>();
         keys.put("checkpoint.mirror", List.of("s3://runs/a", "s3://runs/b"));
+        keys.put("model.config", List.of("/ada/tiny/config.json", "/bob/tiny/config.json"));
         keys.put("train.optimizer.lr", List.of("0.001", "0.003"));
         keys.put("data.train", List.of("[{path: \"/x/y/$1/z\", weight: 2.0}]", "[]"));
         keys.put("model.init", Arrays.asList("\"/home/ada/models/small\"", null));
