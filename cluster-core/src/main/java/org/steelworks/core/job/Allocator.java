@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -120,6 +121,9 @@ final class Allocator {
             grants.paused().clear();
             running.forEach(job -> grants.reasons().remove(job.job()));
         }
+        if (grants.paused().isEmpty()) {
+            requeueForMemory(table, running, grants);
+        }
         waitsForTime |=
                 settling || !grants.deferred().isEmpty() || !grants.paused().isEmpty();
         List<JobEvent> events = explainKinds(table, jobs, grants.reasons());
@@ -128,6 +132,27 @@ final class Allocator {
         running.forEach(job -> prepareChange(job, grants));
         events.addAll(events(table, grants));
         return events;
+    }
+
+    /** A job that waited as a run would use up its time limit, and keep other jobs from starting. */
+    private void requeueForMemory(JobTable table, List<Demand> running, Grants grants) {
+        Optional<JobId> job = busyWorkers.isEmpty()
+                ? Optional.empty()
+                : busy.crowdedOut(running, settings.policy(), id -> unmetNeed(table, id));
+        waitsForTime |= job.isPresent();
+        if (job.isPresent() && isSettled()) {
+            grants.paused().add(job.get());
+            grants.reasons().put(job.get(), busy.waitReason(job.get()));
+        }
+    }
+
+    /** Returns the workers without which a run cannot compute, or 0 if it has them. */
+    private int unmetNeed(JobTable table, JobId job) {
+        RunSlot slot = runs.find(job);
+        int needed = kindRule(table, table.find(job)).job().needed();
+        List<String> members =
+                slot == null || slot.group() == null ? List.of() : slot.group().members();
+        return members.stream().filter(worker -> busy.hasRoom(worker, job)).count() < needed ? needed : 0;
     }
 
     private List<JobEvent> verdictEvents(JobTable table, HalvingRule.Decision rounds) {

@@ -143,7 +143,9 @@ final class JobWatch {
         } else if (job.state() == JobState.QUEUED) {
             Reason wait =
                     shortage.isEmpty() ? waitReasons.getOrDefault(job.id(), ReasonCode.JOB_STARTS.of()) : shortage;
-            boolean isOver = reason.is(ReasonCode.PAUSED_FOR_KIND) || FolderCheck.isObstacle(reason);
+            boolean isOver = reason.is(ReasonCode.PAUSED_FOR_KIND)
+                    || reason.is(ReasonCode.WAITS_FOR_GPU_MEMORY)
+                    || FolderCheck.isObstacle(reason);
             reason = job.isPaused() && shortage.isEmpty() && !isOver ? reason.withDetail(wait) : wait;
         } else if (slot != null && slot.crash() != null) {
             reason = ReasonCode.RESTART_PENDING.of();

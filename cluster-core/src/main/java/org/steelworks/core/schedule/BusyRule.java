@@ -5,7 +5,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.ToIntFunction;
 import org.steelworks.core.device.BusyWorker;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
@@ -74,6 +76,38 @@ public final class BusyRule {
         return kinds.stream()
                 .filter(kind -> capacity.workers(kindOf(job, kind)) >= needed)
                 .toList();
+    }
+
+    /**
+     * Returns a running job that should wait in the queue, because the workers with room do not cover its need beside
+     * that of the other running jobs. The policy admits it again only if they do.
+     *
+     * @param needed the workers without which a job cannot compute, or 0 if it has them
+     */
+    public Optional<JobId> crowdedOut(List<Demand> running, Policy policy, ToIntFunction<JobId> needed) {
+        List<Demand> staying = confine(running).stream()
+                .filter(job -> !job.is(Demand.Phase.LEAVING))
+                .sorted(Demand.BY_PRIORITY_AND_AGE.reversed())
+                .toList();
+        Budget kept = new Budget(capacity);
+        for (Demand job : staying) {
+            kept.set(
+                    job,
+                    policy == Policy.QUEUE
+                            ? job.granted()
+                            : Math.min(job.granted(), job.size().min()));
+        }
+        return staying.stream()
+                .filter(job -> affects(job.job()) && MinimumPlan.mayPause(job))
+                .filter(job ->
+                        kept.of(job) + kept.free(job) < Math.min(job.size().min(), needed.applyAsInt(job.job())))
+                .map(Demand::job)
+                .findFirst();
+    }
+
+    /** Whether a worker has room for the job. */
+    public boolean hasRoom(String worker, JobId job) {
+        return !jobsByWorker.getOrDefault(worker, Set.of()).contains(job);
     }
 
     /** Whether some worker is busy for the job. */

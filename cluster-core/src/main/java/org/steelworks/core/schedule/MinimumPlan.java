@@ -216,7 +216,7 @@ final class MinimumPlan {
         return standing;
     }
 
-    private static boolean mayPause(Demand job) {
+    static boolean mayPause(Demand job) {
         return !job.exempt() && job.size().countsAsRun() && !job.is(Demand.Phase.PINNED);
     }
 

@@ -7,7 +7,9 @@ import static org.steelworks.core.job.AllocatorFixture.ON_GPUS;
 import static org.steelworks.core.job.AllocatorFixture.SETTLING_MS;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -71,6 +73,74 @@ class AllocatorBusyTest {
         assertThat(cluster.reconcile()).containsExactly(cluster.kindChosen(small, A100), cluster.launched(small, 1, 1));
         assertThat(shortage(large).english())
                 .isEqualTo("the job waits for the GPU memory of 1 busy worker, and continues by itself. node/w0: full");
+    }
+
+    /** In the queue, a job uses up neither its time limit, nor its token's workers, nor one of the three runs. */
+    @ParameterizedTest
+    @EnumSource(Policy.class)
+    void shouldReturnJobsWithoutRoomToTheQueueUntilTheMemoryIsFree(Policy policy) {
+        cluster = new AllocatorFixture(policy, true, Path.of("/jobs"));
+        cluster.setSlots(A100, A100, A100);
+        JobId[] large = IntStream.rangeClosed(1, 3)
+                .mapToObj(number -> cluster.start(training(number, 1, 1)))
+                .toArray(JobId[]::new);
+        JobId small = training(4, 1, 1).submitTo(cluster.table);
+        IntStream.range(0, 3).forEach(slot -> cluster.setBusy(slot, large));
+        cluster.nowMs += SETTLING_MS;
+
+        assertThat(completePauses()).containsExactlyInAnyOrder(large);
+        assertThat(cluster.table.active()).extracting(Job::id).containsExactly(small);
+        assertThat(shortage(large[0]).is(ReasonCode.WAITS_FOR_GPU_MEMORY)).isTrue();
+
+        cluster.setBusy(0);
+        assertThat(completePauses()).isEmpty();
+        assertThat(cluster.table.active()).extracting(Job::id).containsExactlyInAnyOrder(small, large[0]);
+        assertThat(cluster.reasonOf(large[1]).english()).doesNotContain("full");
+    }
+
+    @ParameterizedTest
+    @EnumSource(Policy.class)
+    void shouldQueueTheJobWithoutWorkersIfTwoNeedTheOnlyWorkerWithRoom(Policy policy) {
+        cluster = new AllocatorFixture(policy, true, Path.of("/jobs"));
+        cluster.setSlots(A100, A100);
+        JobId first = cluster.start(training(1, 1, 1));
+        JobId second = cluster.start(training(2, 1, 1));
+        cluster.regroup(first, 0);
+        cluster.regroup(second, 1);
+        cluster.setBusy(0, first, second);
+        assertThat(completePauses()).as("more workers may be about to join").isEmpty();
+        assertThat(cluster.allocator.waitsForTime()).isTrue();
+        cluster.nowMs += SETTLING_MS;
+
+        assertThat(completePauses()).containsExactly(first);
+
+        cluster.stop(second);
+        assertThat(completePauses()).isEmpty();
+        assertThat(cluster.table.find(first).state()).isEqualTo(JobState.STARTING);
+    }
+
+    /** Reconciles, and ends each run that is asked to pause. Returns their jobs. */
+    private List<JobId> completePauses() {
+        List<JobId> paused = new ArrayList<>();
+        while (true) {
+            cluster.reconcile();
+            JobId job = cluster.runs.jobs().stream()
+                    .filter(id -> cluster.runs.find(id).isPausing())
+                    .findFirst()
+                    .orElse(null);
+            if (job == null) {
+                return paused;
+            }
+            assertThat(paused).as("jobs that were paused already").doesNotContain(job);
+            paused.add(job);
+            cluster.table.apply(new JobEvent.Paused(
+                    cluster.table.fence(),
+                    cluster.nowMs,
+                    job.value(),
+                    0,
+                    cluster.runs.find(job).pauseReason()));
+            cluster.removeRun(job);
+        }
     }
 
     @Test

@@ -38,7 +38,7 @@ class CudaBusySystemTest {
 
     private void checkTraining(NodeProcesses nodes) throws Exception {
         String job = submit(nodes, TinyRun.write(folder, TinyRun.ENDLESS), "train.device=cuda");
-        nodes.awaitJob(job, "starting", WAITS);
+        nodes.awaitJob(job, "queued", WAITS);
         nodes.awaitWorkers("busy");
         String why = "programs use 900.00 MiB of the GPU";
         assertThat(nodes.json("status", "--json").at("/workers/0/busy").asText())
@@ -54,7 +54,7 @@ class CudaBusySystemTest {
         // The worker runs out of memory in the middle of a step.
         write("used-0", "900");
         write("fault-0", "2 0");
-        nodes.awaitJob(job, "running", WAITS);
+        nodes.awaitJob(job, "queued", WAITS);
         nodes.awaitWorkers("busy");
         Files.delete(folder.resolve("fault-0"));
         write("used-0", "0");
@@ -83,7 +83,7 @@ class CudaBusySystemTest {
 
         String job = submit(nodes, recipe, "eval.device=cuda");
         nodes.awaitWorkers("busy");
-        nodes.awaitJob(job, nodes.json("job", job, "--json").path("state").asText(), WAITS);
+        nodes.awaitJob(job, "queued", WAITS);
         write("used-0", "0");
         nodes.awaitJob(job, "succeeded", ".*");
         nodes.awaitWorkers("idle");
