@@ -15,7 +15,7 @@ import org.steelworks.gpu.tensor.DeviceMissingException;
 
 /**
  * Derives the workers' hardware from a cluster's status. A job may be assigned any worker, so the plan assumes the
- * weakest.
+ * weakest. It gets no GPU whose memory other programs have, so their memory counts only if every GPU lacks it.
  */
 final class ClusterHardware {
     private static final Set<String> UNAVAILABLE = Set.of("lost", "restarting", "stopped", "drained", "excluded");
@@ -33,19 +33,24 @@ final class ClusterHardware {
             return computeInfo().path("gpus").asInt();
         }
 
-        GpuBudget gpu() {
-            long total = computeInfo().path("gpu_memory_bytes").asLong();
-            // Ignore memory in use on a busy node, because the running job will free it. The device list may include
-            // GPUs that the node does not use.
+        GpuBudget idleGpu() {
+            return gpu(0);
+        }
+
+        GpuBudget freestGpu() {
+            // Ignore memory in use on a busy node, because the running job will free it.
             long used = busy
                     ? 0
                     : elements(status.path("devices"))
                             .mapToLong(
                                     device -> device.path("memory_used_bytes").asLong())
-                            .sorted()
-                            .limit(Math.min(workers, gpus()))
-                            .max()
+                            .min()
                             .orElse(0);
+            return gpu(used);
+        }
+
+        private GpuBudget gpu(long used) {
+            long total = computeInfo().path("gpu_memory_bytes").asLong();
             return new GpuBudget(computeInfo().path("gpu_capability").asInt(), total, total - used)
                     .forWorkers((workers + gpus() - 1) / gpus());
         }
@@ -66,7 +71,7 @@ final class ClusterHardware {
         List<Node> withGpus =
                 workerNodes.stream().filter(node -> node.gpus() > 0).toList();
         if (withGpus.size() == workerNodes.size()) {
-            return weakest(workerNodes, cudaRequested || requestedDevice.isEmpty());
+            return weakest(workerNodes, cudaRequested || requestedDevice.isEmpty(), log);
         }
         String missingGpuMessage = "node "
                 + workerNodes.stream()
@@ -88,10 +93,10 @@ final class ClusterHardware {
                                 || !node.status().path("devices").isEmpty())) {
             log.accept("The job will use CPUs, because " + missingGpuMessage + ", or drain it");
         }
-        return weakest(cudaRequested ? withGpus : workerNodes, cudaRequested);
+        return weakest(cudaRequested ? withGpus : workerNodes, cudaRequested, log);
     }
 
-    private static Hardware weakest(List<Node> nodes, boolean onGpus) {
+    private static Hardware weakest(List<Node> nodes, boolean onGpus, Consumer<String> log) {
         int workers = nodes.stream()
                 .mapToInt(node -> Math.min(
                         node.workers(),
@@ -99,14 +104,7 @@ final class ClusterHardware {
                 .sum();
         return new Hardware(
                 false,
-                onGpus
-                        ? Collections.nCopies(
-                                workers,
-                                nodes.stream()
-                                        .map(Node::gpu)
-                                        .reduce(ClusterHardware::weaker)
-                                        .orElseThrow())
-                        : List.of(),
+                onGpus ? Collections.nCopies(workers, gpuToPlanFor(nodes, log)) : List.of(),
                 workers,
                 nodes.stream().mapToInt(Node::workers).max().orElseThrow(),
                 nodes.stream()
@@ -115,6 +113,24 @@ final class ClusterHardware {
                         .orElseThrow(),
                 nodes.stream()
                         .allMatch(node -> node.computeInfo().path("cpu_bf16").asBoolean()));
+    }
+
+    /** The job fits every GPU once it is idle, and at least one of them now. */
+    private static GpuBudget gpuToPlanFor(List<Node> nodes, Consumer<String> log) {
+        GpuBudget idle = nodes.stream()
+                .map(Node::idleGpu)
+                .reduce(ClusterHardware::weaker)
+                .orElseThrow();
+        long free = nodes.stream()
+                .mapToLong(node -> node.freestGpu().freeBytes())
+                .max()
+                .orElseThrow();
+        if (free < idle.usableBytes()) {
+            log.accept("warning: other programs use every GPU of the cluster, so the plan is for "
+                    + GpuBudget.formatSize(free) + " instead of " + GpuBudget.formatSize(idle.freeBytes())
+                    + " of GPU memory: submit the job after they have ended to use all of it");
+        }
+        return new GpuBudget(idle.capability(), idle.totalBytes(), Math.min(idle.freeBytes(), free));
     }
 
     private static GpuBudget weaker(GpuBudget first, GpuBudget second) {

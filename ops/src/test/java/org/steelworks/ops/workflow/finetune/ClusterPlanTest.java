@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.ops.cli.SparseModel;
 import org.steelworks.ops.cli.finetune.CommandConsole;
 import org.steelworks.ops.cli.finetune.FinetuneCommand;
@@ -104,17 +105,31 @@ class ClusterPlanTest {
 
     @Test
     void shouldSuggestOnlyApplicableFixesIfTheModelDoesNotFit() {
+        node("nearly-filled", 89, 24, 20);
+        assertThatThrownBy(() -> plan(10, FinetuneRule.Method.AUTO))
+                .hasMessageContainingAll("24.00 GiB", "stop the other programs");
         node("free", 89, 24, 0);
         assertThatThrownBy(() -> plan(10, FinetuneRule.Method.FULL))
                 .hasMessageContaining("--lora")
                 .hasMessageNotContaining("other programs");
-        node("nearly-filled", 89, 24, 20);
-        assertThatThrownBy(() -> plan(10, FinetuneRule.Method.AUTO))
-                .hasMessageContainingAll("24.00 GiB", "stop the other programs");
         node("old", 75, 15, 0);
         assertThatThrownBy(() -> plan(10, FinetuneRule.Method.FULL))
                 .hasMessageContaining("no bf16")
                 .hasMessageNotContaining("--lora");
+    }
+
+    @Test
+    void shouldPlanForLessMemoryOnlyIfOtherProgramsUseEveryGpu() {
+        long context = GIB / 2;
+        node("full", 89, 24, 20);
+        node("half", 89, 24, 12);
+        assertThat(hardware(null).gpus()).extracting(GpuBudget::freeBytes).containsOnly(12 * GIB - context);
+        assertThat(output.toString()).contains("warning: other programs use every GPU", "11.50 GiB instead of 23.50");
+
+        output.getBuffer().setLength(0);
+        node("large", 89, 80, 30);
+        assertThat(hardware(null).gpus()).extracting(GpuBudget::freeBytes).containsOnly(24 * GIB - context);
+        assertThat(output.toString()).isEmpty();
     }
 
     @Test
