@@ -127,6 +127,12 @@ final class ClusterSchedule {
         return this;
     }
 
+    /** Gives the first jobs a time limit that most of them use up. */
+    ClusterSchedule withTimeLimits() {
+        world.jobs.forEach(job -> job.timeLimitSeconds = 2 + random.nextInt(20));
+        return this;
+    }
+
     private void submitInTurn(List<SimJob> jobs) {
         if (!jobs.isEmpty()) {
             world.user.submit(jobs.get(0));

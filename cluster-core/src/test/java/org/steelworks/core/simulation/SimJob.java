@@ -73,6 +73,9 @@ public final class SimJob {
     boolean skipNonFinite;
     boolean mirrored;
 
+    /** The time limit of the submission, or 0. */
+    public long timeLimitSeconds;
+
     /** Null unless the job is in a sweep with halving. */
     public SweepPoint point;
 

@@ -101,7 +101,7 @@ public final class SimUser {
                         null,
                         job.point == null ? null : "sweep",
                         0,
-                        0,
+                        job.timeLimitSeconds,
                         job.point,
                         replyTo),
                 answer -> {
@@ -117,10 +117,13 @@ public final class SimUser {
     }
 
     private void resume(SimJob job) {
+        JobView view = jobs.get(job).view;
+        // The limit doubles, so that a job ends even if its start takes longer than its first limit.
+        long limit = view == null || view.time() == null ? 0 : 2 * view.time().usedSeconds() + job.timeLimitSeconds;
         ask(
                 job,
                 "resume",
-                replyTo -> new JobScheduler.Resume(job.id, replyTo),
+                replyTo -> new JobScheduler.Resume(job.id, false, null, limit, replyTo),
                 answer -> jobs.get(job).stopped = false);
     }
 
@@ -300,6 +303,7 @@ public final class SimUser {
     private void onEnded(SimJob job, Acknowledged known, JobView view) {
         world.observe(each -> each.onEnded(job, view));
         world.countIf(view.cause().is(ReasonCode.HALVING_DROPPED), Situation.POINT_DROPPED);
+        world.countIf(view.cause().is(ReasonCode.TIME_LIMIT), Situation.TIME_RAN_OUT);
         boolean failed = view.state() == JobState.FAILED;
         if (view.state() == JobState.SUCCEEDED) {
             known.finished = true;

@@ -66,6 +66,7 @@ enum Situation {
     /** A device passed an audit while a job had its wrong results, because its fault had ended. */
     AUDIT_PASSED_AFTER_A_FAULT,
     EXCLUSION,
+    TIME_RAN_OUT,
     /** An ended job has doubtful steps. */
     MARK,
     DOUBTFUL_START,

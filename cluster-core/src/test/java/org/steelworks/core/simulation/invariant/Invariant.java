@@ -52,6 +52,7 @@ public interface Invariant {
                 new JobStaysWithinItsMaximum(),
                 new HigherPriorityStartsFirst(),
                 new SweepsKeepTheSamePoints(),
+                new TimeLimitsHold(),
                 new JobsGetTheirKind(),
                 new OnlyFaultsAreBlamed(),
                 new WrongDeviceIsExcluded(),

@@ -8,7 +8,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.simulation.SimJob;
 import org.steelworks.core.simulation.SimUser;
 
-/** An acknowledged request is never lost, and a job does not stop or start again without one, unless its sweep drops it. */
+/** An acknowledged request is never lost, and a job does not stop or start again without one, unless its sweep drops it or its time is used up. */
 final class RequestsAreKept implements Invariant {
     @Override
     public void onSubmissionAnswered(SimJob job, JobAnswer answer) {
@@ -36,7 +36,10 @@ final class RequestsAreKept implements Invariant {
                 !known.stopped || state.ended() || state == JobState.STOPPING,
                 () -> job.id + " was stopped, and is " + state);
         require(
-                known.stopped || state != JobState.STOPPED || view.cause().is(ReasonCode.HALVING_DROPPED),
+                known.stopped
+                        || state != JobState.STOPPED
+                        || view.cause().is(ReasonCode.HALVING_DROPPED)
+                        || view.cause().is(ReasonCode.TIME_LIMIT),
                 () -> job.id + " has stopped without a request");
     }
 }
