@@ -118,7 +118,7 @@ final class ActiveRuns {
             slots.get(id).inform(table.devices().report().withoutDisputes());
         }
         if (job.state() == JobState.STOPPING) {
-            actor.tell(new RunCommand.Stop());
+            actor.tell(job.stopCommand());
         }
     }
 

@@ -59,7 +59,7 @@ final class ChangeRule {
             case QUEUED -> new Change(job, new JobEvent.Stopped(table.fence(), nowMs, id, job.step()), null);
             case STARTING, RUNNING ->
                 new Change(job, new JobEvent.StopAsked(table.fence(), nowMs, id), new RunCommand.Stop());
-            case STOPPING -> new Unchanged(job, new RunCommand.Stop());
+            case STOPPING -> new Unchanged(job, job.stopCommand());
             case STOPPED, FAILED, SUCCEEDED -> wrongState(job, "It is not running");
         };
     }

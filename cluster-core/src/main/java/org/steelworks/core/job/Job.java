@@ -10,6 +10,7 @@ import org.steelworks.core.home.JobHome;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.jobfiles.JobFolder;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.schedule.Demand;
 import org.steelworks.core.spec.RunKind;
 
@@ -74,6 +75,11 @@ record Job(
      */
     boolean countsAsRun() {
         return RunKind.ofJob(kind) != RunKind.PIPELINE;
+    }
+
+    /** The command for the run of a job that is stopping. */
+    RunCommand.Stop stopCommand() {
+        return new RunCommand.Stop(reason.is(ReasonCode.TIME_LIMIT) ? reason.summary() : Reason.NONE);
     }
 
     /** Whether this job is a pipeline, and the other one runs in a stage's folder. */

@@ -306,7 +306,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         recoveredJobs(events).map(record -> new JobId(record.id())).forEach(id -> {
             Job job = table.find(id);
             if (job == null || !job.state().active() || job.state() == JobState.STOPPING) {
-                runs.tell(id, new RunCommand.Stop());
+                runs.tell(id, job == null ? new RunCommand.Stop() : job.stopCommand());
             }
             watch.changed(id);
             reviews.onRunEnded(id);

@@ -632,14 +632,13 @@ final class JobTable {
         return job.isTraining() ? ReasonCode.STOP_SAVES.of() : ReasonCode.STOP_DROPS_UNITS.of();
     }
 
-    private static Reason stoppedReason(Job job) {
-        return job.reason().is(ReasonCode.TIME_LIMIT) ? job.reason().summary() : ReasonCode.STOPPED.of();
-    }
-
     private void applyTerminalEvent(JobEvent event) {
         if (event instanceof JobEvent.Stopped stopped) {
             replace(stopped.job(), job -> job.withProgress(stopped.step(), job.generation())
-                    .withState(JobState.STOPPED, stoppedReason(job), stopped.atMs()));
+                    .withState(
+                            JobState.STOPPED,
+                            RunCommand.causeOf(job.stopCommand(), ReasonCode.STOPPED.of()),
+                            stopped.atMs()));
         } else if (event instanceof JobEvent.Failed failed) {
             replace(failed.job(), job -> job.withProgress(failed.step(), job.generation())
                     .withState(JobState.FAILED, failed.cause(), failed.atMs()));

@@ -18,8 +18,22 @@ public sealed interface RunCommand {
                 || command instanceof Abandon;
     }
 
-    /** Save a checkpoint and end with {@link RunUpdate.Stopped}. */
-    record Stop() implements RunCommand {}
+    /** Returns the cause of a {@link Stop} that has one, and {@code otherwise} for every other command. */
+    static Reason causeOf(RunCommand command, Reason otherwise) {
+        return command instanceof Stop stop && !stop.cause().isEmpty() ? stop.cause() : otherwise;
+    }
+
+    /**
+     * Save a checkpoint and end with {@link RunUpdate.Stopped}.
+     *
+     * @param cause the time limit that is used up, or an empty reason if the stop was requested
+     */
+    record Stop(Reason cause) implements RunCommand {
+        /** Stops on request. */
+        public Stop() {
+            this(Reason.NONE);
+        }
+    }
 
     /**
      * Save a checkpoint and end with {@link RunUpdate.Stopped}, because this node is shutting down. The next scheduler

@@ -89,8 +89,8 @@ record RunJournalEvents(ActiveRuns runs, Clock clock) {
             }
         }
         Runnable onCommit = () -> events.forEach(event -> {
-            if (event instanceof JobEvent.TimeRanOut) {
-                runs.tell(new JobId(event.job()), new RunCommand.Stop());
+            if (event instanceof JobEvent.TimeRanOut out) {
+                runs.tell(new JobId(event.job()), new RunCommand.Stop(out.cause()));
             }
             onWritten.accept(new JobId(event.job()));
         });

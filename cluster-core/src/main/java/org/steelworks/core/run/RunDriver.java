@@ -233,7 +233,8 @@ final class RunDriver implements CoordinatorPort {
             life.onRequest(RunLife.Request.PAUSE);
         } else if (command instanceof RunCommand.Suspend) {
             requestEnd(RunLife.Request.SUSPEND);
-        } else if (command instanceof RunCommand.Stop) {
+        } else if (command instanceof RunCommand.Stop stop) {
+            stops.onStop(stop);
             requestEnd(RunLife.Request.STOP);
         } else if (command instanceof RunCommand.Abandon abandon && !life.hasResult()) {
             stateMachine.departures().fail(abandon.reason());

@@ -1,5 +1,8 @@
 package org.steelworks.core.run;
 
+import org.steelworks.core.job.RunCommand;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.CoordinatorMachine;
 
 /**
@@ -21,11 +24,17 @@ final class StopTiming {
     /** The last time at which no member with unsaved steps was missing. */
     private long hadStateNs;
 
+    private Reason stopCause = ReasonCode.STOP_REQUESTED.of();
+
     StopTiming(RunLife life, CoordinatorMachine machine, long startNs) {
         this.life = life;
         this.machine = machine;
         this.startNs = startNs;
         this.hadStateNs = startNs;
+    }
+
+    void onStop(RunCommand.Stop command) {
+        stopCause = RunCommand.causeOf(command, stopCause);
     }
 
     /** Whether a shutdown ends the run without releasing its workers, because only the next coordinator can save their state. */
@@ -42,7 +51,7 @@ final class StopTiming {
         }
         if (life.request() == RunLife.Request.STOP && !awaitsWorkers(nowNs)) {
             life.onSaveBegins();
-            machine.departures().onStopRequested(nowNs);
+            machine.departures().onStopped(stopCause, nowNs);
         } else if (life.request() == RunLife.Request.SUSPEND && !isInGracePeriod(SUSPEND_GRACE_NS, nowNs)) {
             life.onSaveBegins();
             machine.departures().onSuspended(nowNs);

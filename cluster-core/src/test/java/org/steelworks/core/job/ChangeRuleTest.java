@@ -65,8 +65,8 @@ class ChangeRuleTest {
                 table -> ChangeRule.delete(table, new JobScheduler.Delete(JOB, false, null), List.of(), NOW);
         return Stream.of(
                 Arguments.of("stop", stop, JobState.QUEUED, "Stopped"),
-                Arguments.of("stop", stop, JobState.STARTING, "StopAsked and Stop[]"),
-                Arguments.of("stop", stop, JobState.RUNNING, "StopAsked and Stop[]"),
+                Arguments.of("stop", stop, JobState.STARTING, "StopAsked and Stop[cause=]"),
+                Arguments.of("stop", stop, JobState.RUNNING, "StopAsked and Stop[cause=]"),
                 Arguments.of("stop", stop, JobState.STOPPING, "same"),
                 Arguments.of("stop", stop, JobState.STOPPED, "WRONG_STATE"),
                 Arguments.of("stop", stop, JobState.FAILED, "WRONG_STATE"),

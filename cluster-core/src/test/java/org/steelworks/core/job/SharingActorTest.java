@@ -145,11 +145,12 @@ class SharingActorTest {
                         replyTo)))
                 .job()
                 .id();
-        launched(job).expect(new RunCommand.Stop());
+        RunCommand stop = new RunCommand.Stop(ReasonCode.TIME_LIMIT.of("1s", job));
+        launched(job).expect(stop);
 
         failOver();
         Launch run = launched(job);
-        run.expect(new RunCommand.Stop());
+        run.expect(stop);
         run.report(new RunUpdate.Stopped(3));
 
         await(job, JobState.STOPPED, "the time limit of 1s is used up");

@@ -599,6 +599,25 @@ class RunCoordinatorActorTest {
     }
 
     @Test
+    void shouldRecordTheTimeLimitThatStopsIt() {
+        Reason limit = ReasonCode.TIME_LIMIT.of("2h", "sft-0001");
+        launch(2, 1);
+        worker(FINGERPRINT);
+        worker(FINGERPRINT);
+        awaitRunning(1);
+        advance(4);
+        awaitRecorded(3);
+
+        coordinator.tell(new RunCoordinator.SchedulerCommand(new RunCommand.Stop(limit)));
+
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Stopped(4));
+        assertThat(withDiskLock(() -> List.copyOf(disk.events)))
+                .filteredOn(event -> event.type() == RunNotice.Type.ENDED)
+                .extracting(RunNotice::cause)
+                .containsExactly(limit);
+    }
+
+    @Test
     void shouldResumeWithAnotherFingerprintIfANewChapterIsRequested() {
         launch(2, 1);
         worker(FINGERPRINT);

@@ -71,9 +71,9 @@ public final class Departures {
         }
     }
 
-    /** Handles the user's stop request: saves the last decided step and ends the run. */
-    public void onStopRequested(long nowNs) {
-        saveAndEnd(ReasonCode.STOP_REQUESTED.of(), nowNs);
+    /** Handles the user's stop request or a time limit: saves the last decided step and ends the run. */
+    public void onStopped(Reason cause, long nowNs) {
+        saveAndEnd(cause, nowNs);
     }
 
     /** Handles a shutdown of the run's node: saves the last decided step, so that nothing is recomputed on resume. */
@@ -162,7 +162,8 @@ public final class Departures {
         return run.settings.haltsAt(plan.lastStep())
                 && plan.validation() != GenerationPlan.BaseValidation.SKIP
                 && !run.stopIntent.isFailing()
-                && !run.stopIntent.reason().is(ReasonCode.STOP_REQUESTED);
+                && !run.stopIntent.reason().is(ReasonCode.STOP_REQUESTED)
+                && !run.stopIntent.reason().is(ReasonCode.TIME_LIMIT);
     }
 
     private void halt(long step, long nowNs) {

@@ -215,7 +215,7 @@ class AuditVerdictsTest extends AuditFixture {
         machine.verdicts().expectVoter(true);
         reportAudit(32, circumstance.equals("no dispute") ? CLEAN : mismatch(0, 1));
         switch (circumstance) {
-            case "stop" -> machine.departures().onStopRequested(nowNs);
+            case "stop" -> machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
             case "lone worker" -> lose(1);
             case "voter gone" -> machine.verdicts().expectVoter(false);
             default -> machine.onDataChanged(nowNs);
@@ -277,7 +277,7 @@ class AuditVerdictsTest extends AuditFixture {
         assertThat(machine.verdicts().canAudit()).isTrue();
 
         switch (circumstance) {
-            case "stop" -> machine.departures().onStopRequested(nowNs);
+            case "stop" -> machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
             case "no workers" -> List.of(0, 1).forEach(this::lose);
             case "full disk" -> machine.onStorageBlocked(DISK_FULL);
             default -> machine.departures().fail(Reason.plain("a fatal error"));

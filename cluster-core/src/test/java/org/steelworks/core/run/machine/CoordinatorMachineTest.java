@@ -30,6 +30,7 @@ import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.CoordinatorMachine.Phase;
 import org.steelworks.core.testkit.Faults;
 
@@ -676,11 +677,11 @@ class CoordinatorMachineTest extends CoordinatorFixture {
     void shouldMarkTheStepsOfAFailedAuditWhetherItPrecedesOrFollowsAStopRequest(boolean stopsFirst) {
         startAuditedRun(member(0, 1), member(1, 1));
         if (stopsFirst) {
-            machine.departures().onStopRequested(nowNs);
+            machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
         }
 
         reportDisagreementOfFirstTwoMembers(8);
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
 
         assertThat(effects.audits.trustAt(7).state()).isEqualTo(Trust.State.DOUBTFUL);
         assertThat(eventReasons(RunNotice.Type.DISPUTED))

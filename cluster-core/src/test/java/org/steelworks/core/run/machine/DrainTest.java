@@ -237,7 +237,7 @@ class DrainTest extends RecoveryFixture {
     @Test
     void shouldKeepADrainedWorkerUntilAStoppedRunHasSaved() {
         trainTo(7, A, B);
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
         effects.clear();
 
         drain(B, DRAINED);
@@ -283,7 +283,7 @@ class DrainTest extends RecoveryFixture {
     void shouldStillStopWhenTheShrinkIsCancelled() {
         trainWithOneCopyOfEachBucket();
         drain(B, SURPLUS);
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
 
         machine.departures().onShrinkCancelled(nowNs);
         planSave();

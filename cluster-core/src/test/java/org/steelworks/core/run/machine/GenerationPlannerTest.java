@@ -279,7 +279,7 @@ class GenerationPlannerTest extends RecoveryFixture {
     void shouldPlanOnlyASaveByTheHoldersWhenTheRunEnds() {
         useSettings(recipe().workers(3).buckets(10, 10));
         trainTo(7, A, B, C);
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
         BitSet all = holding(7, 1, 0, 1).held();
 
         answerStop(StopReport.empty(), A);

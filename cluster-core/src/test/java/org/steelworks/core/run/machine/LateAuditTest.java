@@ -52,7 +52,7 @@ class LateAuditTest extends AuditFixture {
         if (alreadySaved) {
             machine.onPublished(31, nowNs);
         }
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
 
         reportAudit(32, otherWeights(1));
         reportAllStoppedAt(31, 1);
@@ -118,7 +118,7 @@ class LateAuditTest extends AuditFixture {
     void shouldAuditAtOnceOnResumeIfTheResultArrivedAfterTheRunHadEnded() {
         trainPastACleanAudit(3);
         machine.onPublished(31, nowNs);
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
         reportAllStoppedAt(31, 1);
         assertThat(machine.phase()).isEqualTo(Phase.ENDED);
         effects.clear();

@@ -153,7 +153,7 @@ class MissingStateTest extends RecoveryFixture {
     @Test
     void shouldEndAtTheCheckpointInsteadOfWaitingWhenItIsStopped() {
         machine.onPublished(4, nowNs);
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
 
         awaitB();
 

@@ -104,7 +104,7 @@ class NewChapterTest extends RecoveryFixture {
         assertThat(effects.audits.rollback()).isNull();
         resumeFromStepTen();
         reportStable(11, 14);
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
         answerStop(holding(15, 2, 0), D);
 
         assertThat(causes(Type.STOPPING)).startsWith(ReasonCode.CHAPTER_BEGINS.of());
@@ -155,7 +155,7 @@ class NewChapterTest extends RecoveryFixture {
     void shouldEndAStoppedRunOnlyOnceItsChapterHasBegun() {
         rollBack();
 
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
         assertThat(effects.log).isEmpty();
         machine.verdicts().onChapter(10);
 
@@ -186,7 +186,7 @@ class NewChapterTest extends RecoveryFixture {
             answerStop(holding(31, 1, 0), B, C);
             journalPlan();
         } else {
-            machine.departures().onStopRequested(nowNs);
+            machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
             answerStop(StopReport.empty(), A, B, C);
         }
 

@@ -81,7 +81,7 @@ class RollbackVerdictsTest extends AuditFixture {
     @Test
     void shouldNotSaveDifferingReplicasForAStop() {
         trainPastACleanAudit(2);
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
 
         reportDifferingReplica(0);
         reportAllStoppedAt(31, 1);
@@ -245,7 +245,7 @@ class RollbackVerdictsTest extends AuditFixture {
     void shouldEndAtTheChaptersStepIfAStopWasRequestedDuringTheRollback() {
         trainPastACleanAudit(3);
         doubtStepsAfter(26);
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
 
         machine.verdicts().onChapter(20);
 

@@ -37,7 +37,7 @@ class RunEndTest extends RecoveryFixture {
 
     private void request(ReasonCode end) {
         switch (end) {
-            case STOP_REQUESTED -> machine.departures().onStopRequested(nowNs);
+            case STOP_REQUESTED -> machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
             case SUSPENDED -> machine.departures().onSuspended(nowNs);
             default -> machine.departures().onPauseRequested(nowNs);
         }
@@ -188,7 +188,7 @@ class RunEndTest extends RecoveryFixture {
     void shouldStopTheMembersOnlyIfTheyMayHaveUnsavedState(Phase phase, Phase expected) {
         reach(phase);
 
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
 
         assertThat(machine.phase()).isEqualTo(expected);
         assertThat(effects.log.isEmpty()).isEqualTo(phase == expected);
@@ -200,7 +200,7 @@ class RunEndTest extends RecoveryFixture {
         trainTo(7, A, B);
         machine.onPublished(checkpoint, nowNs);
 
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
         answerStop(holding(7, 1, 0), A, B);
 
         assertThat(machine.phase()).isEqualTo(expected);
@@ -210,7 +210,7 @@ class RunEndTest extends RecoveryFixture {
     void shouldEndAtTheCheckpointIfAllWorkersAreMissingDuringAStop() {
         trainTo(7, A, B);
         machine.onPublished(4, nowNs);
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
 
         members.forEach(member -> machine.onMissing(member, UNREACHABLE, nowNs));
 
@@ -221,7 +221,7 @@ class RunEndTest extends RecoveryFixture {
     void shouldNotLetASpareOrNewDataInterruptTheFinalSave() {
         useSettings(recipe().workers(2, 3));
         trainTo(7, A, B);
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
         answerStop(holding(7, 1, 0), A, B);
 
         register(C);
@@ -241,7 +241,7 @@ class RunEndTest extends RecoveryFixture {
 
         machine.onStorageBlocked(DISK_FULL);
         tickAfter(0);
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
         machine.departures().onFailure(FAILURE, nowNs);
         tickAfter(100 * SECOND);
 
@@ -251,7 +251,7 @@ class RunEndTest extends RecoveryFixture {
     @Test
     void shouldNotReplaceAStopWithAPause() {
         trainTo(7, A, B);
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
 
         machine.departures().onPauseRequested(nowNs);
         machine.onStorageBlocked(DISK_FULL);
@@ -305,7 +305,7 @@ class RunEndTest extends RecoveryFixture {
 
         runSave();
         machine.saves().onFailed(7, DISK_FULL, nowNs);
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
         assertThat(machine.blockedReason()).isEqualTo(ReasonCode.LAST_SAVE_FAILED.of(7, DISK_FULL));
     }
 
@@ -315,7 +315,7 @@ class RunEndTest extends RecoveryFixture {
 
         send(B, new StepNotice.Failed(1, "no samples"));
         machine.departures().onFailure(DISK_FULL, nowNs);
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
         runSave();
         machine.onPublished(7, nowNs);
         tickAfter(100 * SECOND);

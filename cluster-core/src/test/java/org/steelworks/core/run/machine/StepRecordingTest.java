@@ -44,7 +44,7 @@ class StepRecordingTest extends RecoveryFixture {
     /** Stops a run at its last step, and lets its members report that step with these losses. */
     private void stopAtTheLastStep(ValidationLosses losses) {
         trainTo(100, A, B);
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
         answerStop(holding(100, 1, 0), A, B);
         enterPlannedGeneration();
         finishLastStep(LAST, losses);
@@ -217,7 +217,7 @@ class StepRecordingTest extends RecoveryFixture {
     void shouldCompleteAStoppedRunWhoseLastStepWasRecordedBeforeTheStop() {
         trainTo(100, A, B);
         finishLastStep(LAST, loss(0, 2));
-        machine.departures().onStopRequested(nowNs);
+        machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
         machine.onExited(B, KILLED, nowNs);
         answerStop(holding(100, 1, 0), A);
         enterPlannedGeneration();

@@ -353,7 +353,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
 
     private Behavior<Message> onRequest(Request message) {
         if (RunCommand.isStopOrSuspend(message.command()) && !ended) {
-            emit("stopped", "", ReasonCode.WORK_STOPPED.of());
+            emit("stopped", "", RunCommand.causeOf(message.command(), ReasonCode.WORK_STOPPED.of()));
             end(new RunUpdate.Stopped(done()), !(message.command() instanceof RunCommand.Stop));
         } else if (message.command() instanceof RunCommand.Scale scale) {
             grant = scale.workers();

@@ -73,6 +73,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     private boolean seenActive;
     private boolean requestPending;
     private boolean stopping;
+    private Reason stopCause = ReasonCode.STOPPED.of();
     private boolean ended;
     private Reason reportedProgress = Reason.NONE;
     private String waitReason = "";
@@ -135,6 +136,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
             end(new RunUpdate.Stopped(stage));
         } else if (message.command() instanceof RunCommand.Stop) {
             stopping = true;
+            stopCause = RunCommand.causeOf(message.command(), stopCause);
         }
         return this;
     }
@@ -270,7 +272,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
             case STOPPED -> {
                 emit(
                         "stopped",
-                        stageJob == null ? "stopped on request" : "stopped with its stage, job " + stageJob.id());
+                        stageJob == null ? stopCause.english() : "stopped with its stage, job " + stageJob.id());
                 end(new RunUpdate.Stopped(stage));
             }
             case FAILED ->

@@ -77,6 +77,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
 
     private PrepareRun run;
     private boolean stopRequested;
+    private Reason stopCause = ReasonCode.WORK_STOPPED.of();
     private long unitsDone;
     private Reason waitReason = Reason.NONE;
     /** The last logged waiting reason, so that a busy cluster does not flood the log. */
@@ -153,6 +154,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
     private Behavior<Message> onRequest(Request message) {
         if (RunCommand.isStopOrSuspend(message.command())) {
             stopRequested = true;
+            stopCause = RunCommand.causeOf(message.command(), stopCause);
             if (run == null) {
                 // planning writes no output, so the job need not wait for its end
                 tasks.cancel();
@@ -318,7 +320,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
     }
 
     private void reportStopped() {
-        emit("stopped", "", ReasonCode.WORK_STOPPED.of());
+        emit("stopped", "", stopCause);
         request.replyTo().tell(new RunUpdate.Stopped(unitsDone));
     }
 

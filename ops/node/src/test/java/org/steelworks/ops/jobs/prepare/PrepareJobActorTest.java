@@ -30,6 +30,7 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
@@ -120,7 +121,7 @@ class PrepareJobActorTest {
     void shouldKeepItsEventsAcrossAStop() throws IOException {
         ActorRef<RunCommand> first = launch(false, 1);
         assertThat(await(RunUpdate.Waiting.class).reason()).contains("waits for a data node");
-        first.tell(new RunCommand.Stop());
+        first.tell(new RunCommand.Stop(ReasonCode.TIME_LIMIT.of("2h", "prepare-0001")));
         await(RunUpdate.Stopped.class);
         kit.stop(first, TIMEOUT);
         kit.spawn(UnitHost.create(1, null), DispatcherSelector.blocking());
@@ -128,6 +129,7 @@ class PrepareJobActorTest {
         launch(true, 2);
         await(RunUpdate.Finished.class);
 
+        assertThat(temp.resolve("job/events.jsonl")).content().contains("the time limit of 2h is used up");
         // the resumed job may also wait until it discovers the node
         assertThat(eventTypes())
                 .startsWith("started", "planned", "waiting", "stopped", "started", "planned")
