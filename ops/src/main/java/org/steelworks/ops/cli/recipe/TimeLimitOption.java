@@ -15,8 +15,12 @@ public final class TimeLimitOption {
             paramLabel = "TIME",
             converter = Converter.class,
             description = "Save and stop the job after this much running time in all, such as 2h, 90m or 3d. Time in"
-                    + " the queue does not count (default: the job's earlier limit, or else the token's maximum).")
+                    + " the queue does not count (default: a resumed job's own limit, or else the token's maximum).")
     private TimeSpan limit;
+
+    public boolean isGiven() {
+        return limit != null;
+    }
 
     public void addTo(ObjectNode request) {
         if (limit != null) {

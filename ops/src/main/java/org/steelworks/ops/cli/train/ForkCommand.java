@@ -24,6 +24,7 @@ import org.steelworks.ops.cli.client.VerifyFollower;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.ReplayProgress;
 import org.steelworks.ops.cli.recipe.HubRecipes;
+import org.steelworks.ops.cli.recipe.TimeLimitOption;
 import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.history.ForkRequest;
 import org.steelworks.ops.run.history.RunOrigin;
@@ -105,6 +106,9 @@ public final class ForkCommand implements Callable<Integer> {
     @Mixin
     private UploadOptions uploads;
 
+    @Mixin
+    private TimeLimitOption timeLimit;
+
     @Override
     public Integer call() throws Exception {
         if (cooldown != null && cooldown < 1) {
@@ -114,6 +118,12 @@ public final class ForkCommand implements Callable<Integer> {
         // Resuming a fork does not require its parent.
         if (!resume && VerifyFollower.isJob(parent.toString()) && !Files.exists(parent)) {
             return submit(request);
+        }
+        if (timeLimit.isGiven()) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    "--time-limit applies only to the fork of a cluster's job, and this fork would train here: give a"
+                            + " job's ID, or leave the option out");
         }
         if (dir == null) {
             throw new ParameterException(spec.commandLine(), "Missing required option: '--dir=D'");
@@ -188,6 +198,7 @@ public final class ForkCommand implements Callable<Integer> {
         training.overrides().forEach(keys::add);
         request.skip().forEach(body.putArray("skip")::add);
         body.put("cooldown", request.cooldown());
+        timeLimit.addTo(body);
         if (dir != null) {
             body.put("dir", dir.toAbsolutePath().normalize().toString());
         }

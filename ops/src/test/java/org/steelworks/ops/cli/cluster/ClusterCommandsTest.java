@@ -184,7 +184,8 @@ class ClusterCommandsTest {
         CompletableFuture<CliRun> followed = CompletableFuture.supplyAsync(
                 () -> steel("submit", recipe, "--time-limit", "1s", "--key", "k", "--follow"));
         RunRequest run = server.nextRun();
-        Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> server.commands.contains(new RunCommand.Stop()));
+        Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> server.commands.stream()
+                .anyMatch(RunCommand.Stop.class::isInstance));
         run.replyTo().tell(new RunUpdate.Stopped(7));
         String reason = "the time limit of 1s is used up: to continue, resume job " + run.job();
 
@@ -210,6 +211,8 @@ class ClusterCommandsTest {
         assertThat(steel("token", "ls").out()).containsPattern("ada .* 7200\\n");
         assertThat(as(ada, "submit", recipe, "--time-limit", "0s").err()).contains("'0s' leaves no time");
         assertThat(as(ada, "submit", recipe, "--time-limit", "2").err()).contains("'2' is not a duration");
+        assertThat(steel("fork", folder, "--at", 1, "--time-limit", "1h").err())
+                .contains("only to the fork of a cluster's job");
         assertThat(steel("submit", recipe, "--time-limit", "999999999d").err()).contains("at most ten years");
         assertThat(as(ada, "submit", recipe, "--sweep", "train.seed=1,2", "--time-limit", "3h")
                         .err())

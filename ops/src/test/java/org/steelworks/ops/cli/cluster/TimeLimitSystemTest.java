@@ -44,6 +44,7 @@ class TimeLimitSystemTest {
                 assertRunsOutOfTime(nodes, job);
                 assertThat(usedSeconds(nodes, job)).isGreaterThanOrEqualTo(limit);
             }
+            assertThat(run.dir().resolve("events.jsonl")).content().contains("the time limit of ");
             long lostSteps = nodes.json("job", job, "--json").path("lost_steps").asLong();
             nodes.ok("resume", job, "--time-limit", "1d");
             run.awaitStep(run.steps() + 2);
@@ -63,6 +64,20 @@ class TimeLimitSystemTest {
         CliRun fork = CliRun.of("fork", parent, "--at", 1, "--cluster", nodes.url(), "--token-file", token);
         assertThat(fork.exitCode()).as(fork.err()).isZero();
         assertRunsOutOfTime(nodes, fork.out().strip());
+        assertRunsOutOfTime(nodes, nodes.ok("fork", parent, "--at", 1, "--time-limit", "1s"));
+        assertThat(CliRun.of(
+                                "fork",
+                                parent,
+                                "--at",
+                                1,
+                                "--time-limit",
+                                "3s",
+                                "--cluster",
+                                nodes.url(),
+                                "--token-file",
+                                token)
+                        .err())
+                .contains("this token allows at most 2s");
 
         Path stages = Files.writeString(
                 dir.resolve("stages.yaml"), "kind: pipeline\nstages: [" + recipe.getFileName() + "]\n");

@@ -41,7 +41,8 @@ public final class HistoryRoutes {
     /** The number of samples per response. Each may be in a different shard, which is read in full. */
     public static final int PAGE_SIZE = 16;
 
-    private static final Set<String> FORK_FIELDS = Set.of("at", "set", "skip", "cooldown", "dir", "name", "priority");
+    private static final Set<String> FORK_FIELDS =
+            Set.of("at", "set", "skip", "cooldown", "dir", "name", "priority", JsonBody.TIME_LIMIT);
 
     private static final long INPUT_CHECK_WAIT_MS = 500;
     private static final Duration INPUT_CHECK_LIFETIME = Duration.ofMinutes(2);
@@ -95,6 +96,7 @@ public final class HistoryRoutes {
     private CompletionStage<HttpResponse> fork(Call call) {
         JsonBody body = JsonBody.of(call).rejectUnknownFields(FORK_FIELDS);
         ForkRequest request = request(body);
+        long timeLimit = body.seconds(JsonBody.TIME_LIMIT);
         return jobs.job(call.job())
                 .thenCompose(job -> requireForkAccess(call, job, request.modelOverrides()))
                 .thenCompose(job -> read(new RunQuery.ForkRecipe(folder(job), request))
@@ -109,7 +111,7 @@ public final class HistoryRoutes {
                                 call.principal().owner(),
                                 null,
                                 0,
-                                0,
+                                timeLimit,
                                 null)))
                 .thenComposeAsync(submission -> submit.submit(call, submission), blocking);
     }
