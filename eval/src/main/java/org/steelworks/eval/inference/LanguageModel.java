@@ -12,6 +12,7 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.Nf4Source;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.digest.Digest128;
@@ -100,6 +101,15 @@ public final class LanguageModel implements AutoCloseable {
     public static LanguageModel load(ModelChoice choice, ModelDevice modelDevice, Consumer<ModelSize> memoryCheck)
             throws IOException {
         return load(choice, modelDevice, memoryCheck, choice.nf4() ? Nf4Source::new : (table, source) -> source);
+    }
+
+    /** Loads a model with its adapter merged into the weights, so that it computes what its export computes. */
+    public static LanguageModel loadMerged(ModelChoice choice, ModelDevice modelDevice) throws IOException {
+        return load(
+                choice,
+                modelDevice,
+                size -> {},
+                (table, source) -> source instanceof AdaptedModel ? source::read : source);
     }
 
     /** Loads a model whose matrices are rounded to some bits, to measure what that does to it. */

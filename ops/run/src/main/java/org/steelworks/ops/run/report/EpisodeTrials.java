@@ -9,10 +9,8 @@ import java.util.List;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunSpec;
-import org.steelworks.core.spec.Thinking;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.eval.inference.LanguageModel;
-import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.ChildTasks;
@@ -56,12 +54,7 @@ public record EpisodeTrials(Path split, RunSpec.Training run) {
         ObjectiveSpec.Grpo grpo = run.objective().grpo();
         HeldOutEpisodes.Limits limits = new HeldOutEpisodes.Limits(
                 grpo.promptTokens(), grpo.newTokens(), Integer.MAX_VALUE, TIME_FRACTION * budgetSeconds);
-        Play task = new Play(
-                this,
-                console.localStep(Path.of(run.model().init())),
-                HeldOutQuestions.keepsFourBits(run, device),
-                device,
-                limits);
+        Play task = new Play(this, console.localStep(Path.of(run.model().init())), true, device, limits);
         HeldOutEpisodes before = play(ChildTasks.beforeWorkers(device.isGpu()), task, console);
         Disk.replace(file, JSON.writeValueAsString(before));
         return before;
@@ -83,9 +76,9 @@ public record EpisodeTrials(Path split, RunSpec.Training run) {
         });
     }
 
-    /** @param nf4 whether the model is quantized to 4 bits as it is loaded */
+    /** @param isStart whether it is the starting model */
     private record Play(
-            EpisodeTrials trials, Path model, boolean nf4, ModelDevice device, HeldOutEpisodes.Limits limits)
+            EpisodeTrials trials, Path model, boolean isStart, ModelDevice device, HeldOutEpisodes.Limits limits)
             implements ChildTask<HeldOutEpisodes> {
         @Override
         public Kind kind() {
@@ -99,8 +92,7 @@ public record EpisodeTrials(Path split, RunSpec.Training run) {
 
         @Override
         public HeldOutEpisodes run(TaskProgress progress) throws IOException {
-            try (LanguageModel loaded =
-                    LanguageModel.load(new ModelChoice(model, null, null, Thinking.AUTO, nf4), device)) {
+            try (LanguageModel loaded = HeldOutAnswers.load(model, trials.run, device, isStart)) {
                 loaded.useTemplate(TuningExamples.request(trials.run).template());
                 return HeldOutEpisodes.play(
                         loaded,

@@ -231,10 +231,11 @@ public record HeldOutAnswers(
                 .orElse(0);
     }
 
-    private static LanguageModel load(Path path, RunSpec.Training run, ModelDevice device, boolean isStart)
-            throws IOException {
-        boolean nf4 = isStart && HeldOutQuestions.keepsFourBits(run, device);
-        return LanguageModel.load(new ModelChoice(path, null, null, Thinking.AUTO, nf4), device);
+    /** Loads the starting model or the trained one. The latter answers alike from its checkpoint and its export. */
+    static LanguageModel load(Path path, RunSpec.Training run, ModelDevice device, boolean isStart) throws IOException {
+        boolean fourBits = HeldOutQuestions.keepsFourBits(run, device);
+        ModelChoice choice = new ModelChoice(path, null, null, Thinking.AUTO, isStart && fourBits);
+        return isStart || fourBits ? LanguageModel.load(choice, device) : LanguageModel.loadMerged(choice, device);
     }
 
     private static boolean fitsContext(LanguageModel model, RunSpec.Training run, ExampleSplit.Question question)
