@@ -409,6 +409,6 @@ final class TrainingKeys {
                 new ScalarTypes.BooleanType(),
                 builtIn(false),
                 TRAINING,
-                "Whether only the checkpoints of the best and the last step remain after the report.");
+                "Whether only the checkpoints of the best step, the last step and checkpoint.keep_every remain after the report.");
     }
 }

@@ -67,12 +67,16 @@ public record BestStep(long step, long lastStep, double scoreBefore, double scor
         return step == lastStep ? dir : Path.of(dir + "@" + step);
     }
 
-    /** Deletes all checkpoints except the best one, the last one, and those from which a chapter is replayed. */
+    /** Deletes all checkpoints except the best one, the last one, those of {@code checkpoint.keep_every}, and those from which a chapter is replayed. */
     public static void deleteOtherCheckpoints(Path dir, RunSpec.Training run, long step, long lastStep)
             throws IOException {
         Set<Long> kept = new HashSet<>(List.of(step, lastStep));
         try (StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(dir), "")) {
             ledger.chapters().forEach(chapter -> kept.add(chapter.step()));
+        }
+        long every = run.checkpoint().keepEvery();
+        for (long permanent = every; every > 0 && permanent < lastStep; permanent += every) {
+            kept.add(permanent);
         }
         new CheckpointPublisher(checkpoints(dir, run), 1).deleteAllExcept(kept);
     }
