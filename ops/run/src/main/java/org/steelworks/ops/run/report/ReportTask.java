@@ -10,6 +10,7 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.eval.inference.ModelDevice;
@@ -18,6 +19,7 @@ import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.history.JobReplay;
+import org.steelworks.ops.run.history.RunInputs;
 import org.steelworks.ops.run.history.StepFiles;
 import org.steelworks.ops.run.recipe.ReportSettings;
 import org.steelworks.ops.run.recipe.RunRecipes;
@@ -60,6 +62,10 @@ public record ReportTask(String job, String recipe, String dir, boolean confined
         RunSpec.Training run = confined ? read.training().asConfined() : read.training();
         if (run.model().init() == null) {
             throw new IOException("the recipe has no model.init to compare with: remove report.minutes");
+        }
+        Path start = Path.of(run.model().init());
+        if (RunInputCopies.initialWeights(folder).isPresent() && RunInputs.beganWithOtherWeights(folder, start)) {
+            throw new IOException("the starting model " + start + " has changed since the run began: restore it");
         }
         linkHeldOut(run, scratch.resolve(ExampleSplit.HELD_OUT));
         ModelDevice device = hasDevice
