@@ -75,4 +75,9 @@ public record Trust(State state, Reason reason, long lastGoodStep, boolean inher
     public boolean isRepairable() {
         return isDoubtful() && !inherited;
     }
+
+    /** Whether a resume would compute steps of a finished run again. */
+    public boolean hasStepsToRepeat() {
+        return isRepairable() || revokedSteps().isPresent();
+    }
 }

@@ -77,8 +77,8 @@ final class ChangeRule {
                     "job " + job.id() + " cannot repair its own start: " + trust.reason(),
                     "Resume the job of that run, and then fork or continue it again");
         }
-        boolean hasStepsToRepeat = trust.isRepairable() || trust.revokedSteps().isPresent();
-        if (!job.state().ended() || (job.state() == JobState.SUCCEEDED && !hasStepsToRepeat)) {
+        boolean hasWorkLeft = trust.hasStepsToRepeat() || job.lacksReport();
+        if (!job.state().ended() || (job.state() == JobState.SUCCEEDED && !hasWorkLeft)) {
             return wrongState(job, "Only a stopped, failed or doubtful job can be resumed");
         }
         Job other = table.findUnfinishedByFolder(job.dir());

@@ -93,6 +93,12 @@ record Job(
         return countsAsRun() && RunKind.ofJob(kind) != RunKind.PREPARE;
     }
 
+    /** Whether the job has succeeded, but its report has failed. */
+    boolean lacksReport() {
+        return state == JobState.SUCCEEDED
+                && reason.items().stream().anyMatch(caveat -> caveat.is(ReasonCode.REPORT_MISSING));
+    }
+
     static Job of(JobEvent.Submitted event, long order) {
         return new Job(
                 new JobId(event.job()),

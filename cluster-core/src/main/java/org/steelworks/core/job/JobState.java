@@ -9,7 +9,7 @@ package org.steelworks.core.job;
  *   <li>RUNNING to STOPPING (stop requested), STOPPED, FAILED, SUCCEEDED
  *   <li>STOPPING to STOPPED, FAILED, SUCCEEDED (the last step finished first)
  *   <li>STARTING and RUNNING to QUEUED (paused for another job, or for a round of its sweep)
- *   <li>STOPPED and FAILED to QUEUED (resume requested), and SUCCEEDED too if its steps are doubtful
+ *   <li>STOPPED and FAILED to QUEUED (resume requested), and SUCCEEDED too if its steps are doubtful or its report failed
  *   <li>any unfinished state to STOPPED, if a restarted node holds interrupted jobs (see {@link JobScheduler})
  * </ul>
  */

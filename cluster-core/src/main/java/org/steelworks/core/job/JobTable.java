@@ -571,6 +571,7 @@ final class JobTable {
         } else if (event instanceof JobEvent.Resumed resumed) {
             Optional.ofNullable(find(new JobId(resumed.job())))
                     .filter(job -> job.state() == JobState.SUCCEEDED)
+                    .filter(job -> !job.lacksReport() || trust(job.id()).hasStepsToRepeat())
                     .ifPresent(job -> repairs.add(job.id()));
         } else if (event instanceof JobEvent.Running running) {
             repairs.remove(new JobId(running.job()));

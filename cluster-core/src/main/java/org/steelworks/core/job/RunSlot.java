@@ -314,7 +314,9 @@ final class RunSlot {
                 || waitReason.is(ReasonCode.NO_DATA_NODE);
         boolean waitsForItsTurn = waitReason.is(ReasonCode.PREPARATION_QUEUED) || waitReason.is(ReasonCode.FOLDER_HELD);
         // The run itself has started and ended by then.
-        boolean reports = waitReason.is(ReasonCode.REPORTING) || waitReason.is(ReasonCode.REPORT_WAITS);
+        boolean reports = waitReason.is(ReasonCode.REPORTING)
+                || waitReason.is(ReasonCode.REPORT_WAITS)
+                || waitReason.is(ReasonCode.REPORT_ON_CONTROL);
         return withoutWorkers || withoutDataNodes || waitsForItsTurn || reports
                 ? StartRule.Phase.WAITING
                 : StartRule.Phase.WORKING;

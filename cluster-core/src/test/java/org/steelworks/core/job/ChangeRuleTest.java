@@ -16,6 +16,7 @@ import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.schedule.Policy;
 
 class ChangeRuleTest {
@@ -128,6 +129,24 @@ class ChangeRuleTest {
         assertThat(name(resumeDoubtful(JobState.RUNNING, false))).isEqualTo("WRONG_STATE");
         assertThat(name(resumeDoubtful(JobState.STOPPED, true))).isEqualTo("Resumed");
         assertRefuses(resumeDoubtful(JobState.SUCCEEDED, true), Cause.WRONG_STATE, "own start", "wrong GPU");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldResumeAJobWhoseReportFailedAndRepairOnlyDoubtfulSteps(boolean doubtful) {
+        JobTable table = tableWith(JobState.RUNNING);
+        Reason caveat = Reason.plain("a step was skipped").and(ReasonCode.REPORT_MISSING.of());
+        table.apply(new JobEvent.Succeeded(FENCE, 7, ID, 100, caveat));
+        if (doubtful) {
+            Trust trust = new Trust(Trust.State.DOUBTFUL, Reason.plain("wrong GPU"), 0, false, List.of());
+            table.apply(new JobEvent.Assessed(FENCE, 7, ID, trust));
+        }
+        JobEvent resumed = new JobEvent.Resumed(FENCE, NOW, ID, false);
+
+        assertChanges(table, ChangeRule.resume(table, new JobScheduler.Resume(JOB, null), NOW), resumed);
+
+        table.apply(resumed);
+        assertThat(table.isRepair(JOB)).isEqualTo(doubtful);
     }
 
     private static ChangeRule.Outcome resumeDoubtful(JobState state, boolean inherited) {

@@ -319,6 +319,7 @@ public enum ReasonCode {
     REPORTING("comparing the best step with the starting model"),
     REPORT_WAITS("the report waits for a free worker"),
     REPORT_ON_CONTROL("no worker can compute the report, so the control node computes it on its CPU"),
+    REPORT_MISSING("the report failed: resume the job to compute it again"),
     REPORT_DONE("the report compares step {0} with the starting model"),
     PREPARATION_QUEUED("the control node is preparing {0} other jobs (steel.tasks.job.parallel)"),
     NO_CHECKPOINT("there is no checkpoint: the run starts from step 0"),

@@ -18,7 +18,8 @@ import org.steelworks.ops.run.trust.TrustText;
 final class JobWarnings {
     private static final int MAX_IN_LIST = 5;
     private static final int MAX_EVENTS = 10;
-    private static final Set<String> WARNING_TYPES = Set.of("warning", "input_changed", "text_dropped", "kernels");
+    private static final Set<String> WARNING_TYPES =
+            Set.of("warning", "input_changed", "text_dropped", "kernels", "report_moved");
 
     private JobWarnings() {}
 

@@ -11,7 +11,7 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "resume",
         description =
-                "Resume a stopped or failed job from its checkpoint, or compute the doubtful or revoked steps of a job again.",
+                "Resume a stopped or failed job from its checkpoint, or compute the doubtful or revoked steps or the failed report of a job again.",
         mixinStandardHelpOptions = true)
 public final class ResumeCommand implements Callable<Integer> {
     @Mixin

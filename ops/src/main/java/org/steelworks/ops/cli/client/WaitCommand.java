@@ -50,10 +50,11 @@ public final class WaitCommand implements Callable<Integer> {
         }
         try (ProgressLine line = Invocation.of(command).progress("waiting")) {
             while (!LogFollower.hasEnded(job)) {
+                String reason = job.path("reason").asText().isEmpty() ? "" : ": " + ClusterTable.text(job, "reason");
                 line.show(
                         job.path("step").asLong(),
                         Math.max(1, job.path("steps").asLong()),
-                        job.path("state").asText());
+                        job.path("state").asText() + reason);
                 TimeUnit.SECONDS.sleep(1);
                 try {
                     job = client.job(id);

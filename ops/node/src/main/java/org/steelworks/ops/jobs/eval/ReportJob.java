@@ -3,6 +3,7 @@ package org.steelworks.ops.jobs.eval;
 import static org.steelworks.core.json.Mappers.JSON;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -54,6 +55,8 @@ final class ReportJob extends ProcessPoolJob {
 
     private ReportJob(Setup setup, long lastStep) throws IOException {
         super(setup, EVENT_PREFIX);
+        // An earlier attempt failed, or compared steps that have been computed again.
+        Files.deleteIfExists(request.dir().resolve(RunReport.FILE));
         int threads = request.recipe().spec().cluster().threadsPerWorker();
         startPool(
                 new ReportWork(task(true), threads, lastStep, ReportWork.identity(request.dir(), lastStep))::serialize);

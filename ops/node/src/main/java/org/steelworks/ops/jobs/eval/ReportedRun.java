@@ -26,7 +26,7 @@ import org.steelworks.ops.run.recipe.ReportSettings;
 /**
  * Follows a training run with its {@link ReportJob}. The job keeps one worker for that, and succeeds only afterwards. A
  * job that is launched again finds its steps complete, and so repeats only the report. The trained model is worth more
- * than its report, so a failed report does not fail the job.
+ * than its report, so a failed report does not fail the job: it becomes a caveat, with which the job can be resumed.
  */
 public final class ReportedRun extends AbstractBehavior<Object> {
     private static final RunUpdate ONE_WORKER = new RunUpdate.Limits(1, true);
@@ -43,6 +43,8 @@ public final class ReportedRun extends AbstractBehavior<Object> {
     private boolean stopping;
     /** Null until the run has finished. */
     private RunUpdate.Finished finished;
+    /** What the job shows while its report waits for nothing. */
+    private Reason activity = ReasonCode.REPORTING.of();
 
     /** @param training launches the run itself, which is all that happens if the recipe asks for no report */
     public static Behavior<RunCommand> launch(
@@ -127,7 +129,7 @@ public final class ReportedRun extends AbstractBehavior<Object> {
         getContext().unwatch(child);
         getContext().stop(child);
         request.replyTo().tell(ONE_WORKER);
-        request.replyTo().tell(new RunUpdate.Waiting(ReasonCode.REPORTING.of()));
+        request.replyTo().tell(new RunUpdate.Waiting(activity));
         ActorRef<RunUpdate> updates = getContext().messageAdapter(RunUpdate.class, FromReport::new);
         spawn(ReportJob.launch(request.withReplyTo(updates), result.step(), watcher, clock), "report");
         List.copyOf(settings.values()).forEach(this::onCommand);
@@ -135,18 +137,21 @@ public final class ReportedRun extends AbstractBehavior<Object> {
 
     private Behavior<Object> onReport(RunUpdate update) {
         if (update instanceof RunUpdate.Waiting waiting) {
-            request.replyTo()
-                    .tell(waiting.cause().isEmpty() ? new RunUpdate.Waiting(ReasonCode.REPORTING.of()) : waiting);
+            request.replyTo().tell(waiting.cause().isEmpty() ? new RunUpdate.Waiting(activity) : waiting);
         } else if (update instanceof RunUpdate.Released) {
+            activity = ReasonCode.REPORT_ON_CONTROL.of();
             request.replyTo().tell(update);
+            request.replyTo().tell(new RunUpdate.Waiting(activity));
         } else if (update instanceof RunUpdate.Stopped) {
             request.replyTo().tell(new RunUpdate.Stopped(finished.step()));
         } else if (update instanceof RunUpdate.Finished || update instanceof RunUpdate.Failed) {
+            Reason caveat = finished.caveat();
             if (update instanceof RunUpdate.Failed failed) {
+                caveat = caveat.and(ReasonCode.REPORT_MISSING.of());
                 getContext().getLog().warn("job {} has no report: {}", request.job(), failed.reason());
             }
             request.replyTo().tell(new RunUpdate.Waiting(Reason.NONE));
-            request.replyTo().tell(finished);
+            request.replyTo().tell(new RunUpdate.Finished(finished.step(), caveat));
         }
         return this;
     }

@@ -267,7 +267,8 @@ final class AlertRule {
                 add(Kind.WORKERS_IDLE, job, run.waitingSinceMs(), reason, idleWorkers);
             }
         } else if (!reason.isEmpty()) {
-            if (waitedMs >= (reason.is(ReasonCode.REPORTING) ? REPORT_TIMEOUT_MS : MAX_WAIT_MS)) {
+            boolean reports = reason.is(ReasonCode.REPORTING) || reason.is(ReasonCode.REPORT_ON_CONTROL);
+            if (waitedMs >= (reports ? REPORT_TIMEOUT_MS : MAX_WAIT_MS)) {
                 add(Kind.JOB_WAITS, job, run.waitingSinceMs(), reason);
             }
         } else if (job.cleaning() == null) {

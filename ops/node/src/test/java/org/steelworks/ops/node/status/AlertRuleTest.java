@@ -10,6 +10,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
@@ -302,9 +304,10 @@ class AlertRuleTest {
         assertThat(alertsAt(62 * SECOND)).isEmpty();
     }
 
-    @Test
-    void shouldGiveAReportAnHour() {
-        updateJob(0, JobState.RUNNING, ReasonCode.REPORTING.of(), 5);
+    @ParameterizedTest
+    @EnumSource(names = {"REPORTING", "REPORT_ON_CONTROL"})
+    void shouldGiveAReportAnHour(ReasonCode activity) {
+        updateJob(0, JobState.RUNNING, activity.of(), 5);
 
         assertThat(alertsAt(59 * MINUTE)).isEmpty();
         assertThat(kinds(alertsAt(61 * MINUTE))).containsExactly(Kind.JOB_WAITS);
