@@ -20,6 +20,7 @@ import org.steelworks.core.hub.HubData;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.StepName;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.Thinking;
@@ -33,6 +34,7 @@ import org.steelworks.ops.cli.client.ApiClient;
 import org.steelworks.ops.cli.client.ClusterOptions;
 import org.steelworks.ops.cli.client.DownloadCommand;
 import org.steelworks.ops.cli.client.SubmitCommand;
+import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.data.FormatOptions;
@@ -43,6 +45,7 @@ import org.steelworks.ops.cli.model.ThinkingOption;
 import org.steelworks.ops.cli.train.DeviceChoice;
 import org.steelworks.ops.cli.train.LocalTraining;
 import org.steelworks.ops.cli.train.NotifyOption;
+import org.steelworks.ops.run.files.ReasonJson;
 import org.steelworks.ops.run.start.RopeCheck;
 import org.steelworks.ops.workflow.finetune.Finetune;
 import org.steelworks.ops.workflow.finetune.FinetuneConsole;
@@ -238,7 +241,32 @@ public final class FinetuneCommand implements Callable<Integer> {
                 finetune.planForCluster(status, requestedDevice, jobResults());
             }
         }
+        if (wait) {
+            requireReport(finetune);
+        }
         return local ? train(finetune) : submit(finetune);
+    }
+
+    /** Refuses to wait for a report that cannot come, before a job is submitted. */
+    private void requireReport(Finetune finetune) throws IOException {
+        if (!finetune.asksForReport()) {
+            throw new IllegalArgumentException(finetune.recipeFile()
+                    + " asks for no report, because it was planned for this machine or an earlier release, or with"
+                    + " report.minutes=0: give --resume instead of --wait, and fetch the model with steel download");
+        }
+        Optional<String> job = finetune.sourceJob();
+        try {
+            job.ifPresent(cluster.client()::job);
+        } catch (CommandFailure e) {
+            if (e.exitCode() != CommandFailure.NOT_FOUND) {
+                throw e;
+            }
+            throw new CommandFailure(
+                    CommandFailure.NOT_FOUND,
+                    out + " has the model of job " + job.orElseThrow() + ", which is not on this cluster:"
+                            + " to train again, name another folder with --out",
+                    e);
+        }
     }
 
     private JobResults jobResults() throws IOException {
@@ -402,10 +430,15 @@ public final class FinetuneCommand implements Callable<Integer> {
         return print(finetune.afterJob(id, JobReport.await(spec, cluster.client(), id), download), Optional.of(id));
     }
 
-    /** Resumes the job if it is stopped or failed, and returns a sentence about it. */
+    /** Resumes the job if it or its report has not succeeded, and returns a sentence about it. */
     private String resumeJob(String id) throws IOException {
         ApiClient client = cluster.client();
-        String state = client.job(id).path("state").asText();
+        JsonNode job = client.job(id);
+        String state = job.path("state").asText();
+        if (ReasonJson.read(job).items().stream().anyMatch(caveat -> caveat.is(ReasonCode.REPORT_MISSING))) {
+            client.change(id, "resume", JSON.createObjectNode());
+            return "The job computes its report again.";
+        }
         if (state.equals("stopped") || state.equals("failed")) {
             client.change(id, "resume", JSON.createObjectNode());
             return "Resumed the " + state + " job.";

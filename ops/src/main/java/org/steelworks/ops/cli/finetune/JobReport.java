@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.ops.cli.client.ApiClient;
 import org.steelworks.ops.cli.client.OutageRetry;
@@ -35,15 +34,13 @@ final class JobReport {
                     CommandFailure.FAILED,
                     "job " + id + " ended without a report: the same command with --resume continues it");
         }
-        boolean isWanted = Double.parseDouble(
-                        outage.call(() -> client.recipeValues(id)).getOrDefault(FixedRecipeKeys.REPORT_MINUTES, "0"))
-                > 0;
-        RunReport report = isWanted ? fetch(client, id, outage) : new RunReport(null, "its recipe asks for none");
+        RunReport report = fetch(client, id, outage);
         if (report.comparison() == null) {
             throw new CommandFailure(
                     CommandFailure.FAILED,
                     "job " + id + " succeeded without a report: "
-                            + InputReport.escapeControlCharacters(report.failure()) + ". steel download " + id
+                            + InputReport.escapeControlCharacters(report.failure())
+                            + ". The same command with --resume computes it again, and steel download " + id
                             + " fetches its model");
         }
         return report.comparison();

@@ -4,6 +4,7 @@ import static org.steelworks.core.json.Mappers.JSON;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
+import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
@@ -18,6 +20,7 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.ops.run.export.ModelExporter;
+import org.steelworks.ops.run.recipe.ReportSettings;
 import org.steelworks.ops.run.report.Baseline;
 import org.steelworks.ops.run.report.BestStep;
 import org.steelworks.ops.run.report.Comparison;
@@ -191,6 +194,18 @@ public final class Finetune {
         return summarize(run, baseline.compare(folder.run(), model, best));
     }
 
+    /** Whether the recipe asks its job for a report. */
+    public boolean asksForReport() throws IOException {
+        return ReportSettings.of(readRecipe()).isWanted();
+    }
+
+    /** The job from which the folder's model was downloaded. */
+    public Optional<String> sourceJob() throws IOException {
+        return isExported() && Files.exists(folder.modelSource())
+                ? Optional.of(Files.readString(folder.modelSource()).split("@", 2)[0])
+                : Optional.empty();
+    }
+
     /** Fetches a step of a cluster's job into a folder that does not exist yet. */
     public interface Download {
         void fetch(long step, DType dtype, String title, Path target) throws Exception;
@@ -199,15 +214,22 @@ public final class Finetune {
     /** Downloads the best step of a job that has succeeded, and writes {@code summary.json}. */
     public FinetuneReport afterJob(String job, Comparison comparison, Download download) throws Exception {
         RunSpec.Training run = readRecipe().training();
-        String source = job + "@" + comparison.step() + "\n";
+        // A job that has computed doubtful steps again has other weights at the same step.
+        String source = job + "@" + comparison.step() + " "
+                + Digest128.of(ByteBuffer.wrap(JSON.writeValueAsBytes(comparison)))
+                        .hex() + "\n";
         if (!isExported()) {
             OutputFolder.publish(folder.modelSource(), source);
             download.fetch(comparison.step(), exportType(run), title(), folder.model());
         } else if (!Files.exists(folder.modelSource())
                 || !Files.readString(folder.modelSource()).equals(source)) {
-            throw new FileAlreadyExistsException(
-                    folder.model() + ": already exists, but this command did not download it" + " as step "
-                            + comparison.step() + " of job " + job + "; move it away, and repeat the command");
+            throw new FileAlreadyExistsException(folder.model()
+                    + ": already exists, but this command did not download it" + " for the present report on step "
+                    + comparison.step() + " of job " + job + "; move it away, and repeat the command");
+        }
+        if (!comparison.validated() && run.validates() && run.checkpoint().keep() == 1) {
+            console.println("warning: the job kept only its newest checkpoint, so an earlier step cannot be fetched"
+                    + " even if it is better. A job that is submitted with --wait keeps the best one");
         }
         return summarize(run, comparison);
     }

@@ -53,7 +53,7 @@ record OutputFolder(Path dir) {
         return split().resolve("time.json");
     }
 
-    /** Names the job and the step from which the model is downloaded. It is written before the model. */
+    /** Names the job, the step and the report for which the model is downloaded. It is written before the model. */
     Path modelSource() {
         return split().resolve("download.txt");
     }
