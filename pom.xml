@@ -53,6 +53,7 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <parquet.version>1.18.2</parquet.version>
     <aws.version>2.59.7</aws.version>
+    <record-builder.version>51</record-builder.version>
     <micrometer.version>1.18.0</micrometer.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.8</logback.version>
@@ -210,6 +211,11 @@
 
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
+    <!-- Only the compiler reads @RecordBuilder, so this library is not shipped. -->
+    <dependency>
+      <groupId>io.soabase.record-builder</groupId><artifactId>record-builder-core</artifactId>
+      <version>${record-builder.version}</version><scope>provided</scope>
+    </dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer</artifactId><scope>test</scope></dependency>
@@ -243,9 +249,24 @@
             <compilerArgs>
               <!-- Concatenate with StringBuilder: the dynamic form generates classes on first use, which slows every command's start. -->
               <arg>-XDstringConcat=inline</arg>
-              <arg>-proc:none</arg>
             </compilerArgs>
+            <proc>none</proc>
           </configuration>
+          <executions>
+            <!-- Generates the "with" methods of the records that have the annotation @RecordBuilder. -->
+            <execution>
+              <id>default-compile</id>
+              <configuration>
+                <proc combine.self="override"/>
+                <annotationProcessorPaths>
+                  <path>
+                    <groupId>io.soabase.record-builder</groupId><artifactId>record-builder-processor</artifactId>
+                    <version>${record-builder.version}</version>
+                  </path>
+                </annotationProcessorPaths>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>3.5.3</version>

@@ -1,5 +1,6 @@
 package org.steelworks.checkpoint.format;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Locale;
 import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.generation.Fingerprint;
@@ -20,6 +21,7 @@ import org.steelworks.core.spec.OptimizerName;
  * @param base the frozen base model if the checkpoint holds only an adapter, otherwise null
  * @param optimizer the optimizer whose state the checkpoint holds
  */
+@RecordBuilder
 public record CheckpointMetadata(
         String recipeDigest,
         Fingerprint fingerprint,
@@ -30,7 +32,8 @@ public record CheckpointMetadata(
         ModelSpec model,
         String tokenizerDigest,
         BaseModel base,
-        OptimizerName optimizer) {
+        OptimizerName optimizer)
+        implements CheckpointMetadataBuilder.With {
 
     /** Creates the metadata of a full-model AdamW checkpoint, which has no base model. */
     public CheckpointMetadata(

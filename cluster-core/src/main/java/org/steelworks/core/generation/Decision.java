@@ -1,5 +1,6 @@
 package org.steelworks.core.generation;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import org.steelworks.core.digest.Digest128;
 
@@ -20,6 +21,7 @@ import org.steelworks.core.digest.Digest128;
  *     validates
  * @param figures the objective's extra metrics for display, summed over the step; empty for pretraining
  */
+@RecordBuilder
 public record Decision(
         long step,
         boolean apply,
@@ -32,7 +34,8 @@ public record Decision(
         Digest128 weightsDigest,
         Double validationLoss,
         Double validationLossBefore,
-        List<Double> figures) {
+        List<Double> figures)
+        implements DecisionBuilder.With {
     public Decision {
         // Older journals lack this field.
         figures = figures == null ? List.of() : List.copyOf(figures);
@@ -44,36 +47,5 @@ public record Decision(
      */
     public static Decision moreComplete(Decision first, Decision second) {
         return first.weightsDigest != null || first.validationLoss != null ? first : second;
-    }
-
-    /** Returns a copy with the digest of the updated weights. */
-    public Decision withWeightsDigest(Digest128 digest) {
-        return with(digest, validationLoss, validationLossBefore);
-    }
-
-    /** Returns a copy with the validation loss after the step. */
-    public Decision withValidationLoss(Double mean) {
-        return with(weightsDigest, mean, validationLossBefore);
-    }
-
-    /** Returns a copy with the validation loss before the step. */
-    public Decision withValidationLossBefore(Double mean) {
-        return with(weightsDigest, validationLoss, mean);
-    }
-
-    private Decision with(Digest128 newWeightsDigest, Double lossAfter, Double lossBefore) {
-        return new Decision(
-                step,
-                apply,
-                appliedSteps,
-                loss,
-                gradNorm,
-                gradientScale,
-                learningRate,
-                gradientDigest,
-                newWeightsDigest,
-                lossAfter,
-                lossBefore,
-                figures);
     }
 }

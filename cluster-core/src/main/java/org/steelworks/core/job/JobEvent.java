@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import org.steelworks.core.alert.Acknowledgement;
 import org.steelworks.core.device.DeviceEvent;
@@ -71,6 +72,7 @@ public sealed interface JobEvent {
      * @param home the base of the job's paths. Absent in an earlier release, and on the node of a single command
      * @param halving absent unless the job is in a sweep with halving
      */
+    @RecordBuilder
     record Submitted(
             long fence,
             long atMs,
@@ -93,7 +95,7 @@ public sealed interface JobEvent {
             Arithmetic arithmetic,
             JobHome home,
             SweepPoint halving)
-            implements JobEvent {
+            implements JobEvent, JobEventSubmittedBuilder.With {
         public Submitted {
             arithmetic = arithmetic == null ? Arithmetic.OF_EARLIER_JOBS : arithmetic;
         }
@@ -144,28 +146,7 @@ public sealed interface JobEvent {
         }
 
         Submitted completed(boolean owned, JobHome base, SweepPoint point) {
-            return new Submitted(
-                    fence,
-                    atMs,
-                    job,
-                    clientKey,
-                    requestDigest,
-                    name,
-                    kind,
-                    recipe,
-                    dir,
-                    priority,
-                    steps,
-                    minWorkers,
-                    maxWorkers,
-                    owner,
-                    inputs,
-                    group,
-                    owned,
-                    hasAutoKeys,
-                    arithmetic,
-                    base,
-                    point);
+            return with().ownsFolder(owned).home(base).halving(point).build();
         }
     }
 

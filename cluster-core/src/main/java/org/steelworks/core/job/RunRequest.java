@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.nio.file.Path;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.generation.Arithmetic;
@@ -27,6 +28,7 @@ import org.steelworks.core.recipe.Recipe;
  * @param lastGeneration the newest generation that the job journal knows, or 0
  * @param contender null unless the job is in a sweep with halving
  */
+@RecordBuilder
 public record RunRequest(
         JobId job,
         Recipe recipe,
@@ -43,7 +45,8 @@ public record RunRequest(
         boolean repair,
         Arithmetic arithmetic,
         long lastGeneration,
-        Contender contender) {
+        Contender contender)
+        implements RunRequestBuilder.With {
     /** Creates a request with no restriction on inputs. */
     public RunRequest(
             JobId job,
@@ -73,25 +76,5 @@ public record RunRequest(
                 Arithmetic.NEWEST,
                 0,
                 null);
-    }
-
-    public RunRequest withReplyTo(ActorRef<RunUpdate> newReplyTo) {
-        return new RunRequest(
-                job,
-                recipe,
-                dir,
-                resume,
-                workers,
-                fence,
-                newReplyTo,
-                scheduler,
-                newChapter,
-                confined,
-                inputs,
-                owner,
-                repair,
-                arithmetic,
-                lastGeneration,
-                contender);
     }
 }

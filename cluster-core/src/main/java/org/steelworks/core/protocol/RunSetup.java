@@ -1,5 +1,6 @@
 package org.steelworks.core.protocol;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.Fingerprint;
@@ -26,6 +27,7 @@ import org.steelworks.core.spec.TrainSpec;
  * @param arithmetic the arithmetic of the run's chapter, normalized by {@link Arithmetic#forRun}
  * @param roundSteps the steps of its sweep's rounds, which are validated and saved like the last step
  */
+@RecordBuilder
 public record RunSetup(
         RunId run,
         ModelSpec model,
@@ -39,7 +41,7 @@ public record RunSetup(
         int threads,
         Arithmetic arithmetic,
         List<Long> roundSteps)
-        implements WireMessage {
+        implements WireMessage, RunSetupBuilder.With {
 
     public RunSetup {
         arithmetic = arithmetic.forRun(model, objective);
@@ -133,7 +135,7 @@ public record RunSetup(
     }
 
     public RunSetup withKernels(TrainSpec.Kernels kernels) {
-        return with(choosesKernels() ? train.withKernels(kernels) : train, arithmetic);
+        return choosesKernels() ? withTrain(train.withKernels(kernels)) : this;
     }
 
     /** Whether a run without a choice of kernels may still expand NF4 with the fused kernel, which changes no bit. */
@@ -143,7 +145,7 @@ public record RunSetup(
 
     /** Returns a copy for a worker that must use only libtorch's operators, for NF4 too. */
     public RunSetup withoutFusedKernels() {
-        return with(train.withKernels(TrainSpec.Kernels.STOCK), arithmetic);
+        return withTrain(train.withKernels(TrainSpec.Kernels.STOCK));
     }
 
     /** Distillation has only stock kernels, and so has the general block in earlier runs. */
@@ -154,67 +156,15 @@ public record RunSetup(
                 && (arithmetic.batchesSpans() || !model.needsGeneralBlock(sequenceLength));
     }
 
-    public RunSetup withArithmetic(Arithmetic newArithmetic) {
-        return with(train, newArithmetic);
-    }
-
-    private RunSetup with(TrainSpec newTrain, Arithmetic newArithmetic) {
-        return new RunSetup(
-                run,
-                model,
-                newTrain,
-                sequenceLength,
-                init,
-                checkpoints,
-                checkpointEvery,
-                validationSamples,
-                objective,
-                threads,
-                newArithmetic,
-                roundSteps);
-    }
-
-    public RunSetup withRounds(List<Long> steps) {
-        return new RunSetup(
-                run,
-                model,
-                train,
-                sequenceLength,
-                init,
-                checkpoints,
-                checkpointEvery,
-                validationSamples,
-                objective,
-                threads,
-                arithmetic,
-                steps);
-    }
-
     /** Returns a copy without the model's LoRA adapter. */
     public RunSetup withoutLora() {
-        return startingFrom(model.base(), init);
+        return withModel(model.base());
     }
 
     /** Returns a copy whose model and initial weights are those of the run's teacher, which it must have. */
     public RunSetup withTeacherAsModel() {
         DistillSpec distill = train.distill().orElseThrow();
-        return startingFrom(distill.teacher(), distill.source());
-    }
-
-    private RunSetup startingFrom(ModelSpec newModel, String newInit) {
-        return new RunSetup(
-                run,
-                newModel,
-                train,
-                sequenceLength,
-                newInit,
-                checkpoints,
-                checkpointEvery,
-                validationSamples,
-                objective,
-                threads,
-                arithmetic,
-                roundSteps);
+        return with().model(distill.teacher()).init(distill.source()).build();
     }
 
     /**

@@ -1,5 +1,6 @@
 package org.steelworks.core.run;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.function.LongPredicate;
 import org.steelworks.core.bucket.BucketPlan;
@@ -29,6 +30,7 @@ import org.steelworks.core.spec.TrainSpec;
  * @param excludesFaulty whether the run may exclude a faulty worker from all other runs
  * @param lastGeneration the newest generation that the job journal knows, or 0. The run's own journal may have gone back
  */
+@RecordBuilder
 public record RunAssignment(
         RunSetup setup,
         RunPlanSettings plan,
@@ -38,32 +40,14 @@ public record RunAssignment(
         boolean newChapter,
         boolean excludesFaulty,
         Purpose purpose,
-        long lastGeneration) {
+        long lastGeneration)
+        implements RunAssignmentBuilder.With {
     public enum Purpose {
         TRAIN,
         /** A finished run computes its doubtful steps again. */
         REPAIR,
         /** A fork's workers compute steps of its parent again. */
         REPLAY
-    }
-
-    public RunAssignment withPurpose(Purpose next) {
-        return new RunAssignment(
-                setup, plan, workers, fence, otherMachines, newChapter, excludesFaulty, next, lastGeneration);
-    }
-
-    public RunAssignment afterGeneration(long last) {
-        return new RunAssignment(setup, plan, workers, fence, otherMachines, newChapter, excludesFaulty, purpose, last);
-    }
-
-    public RunAssignment withExclusions(boolean enabled) {
-        return new RunAssignment(
-                setup, plan, workers, fence, otherMachines, newChapter, enabled, purpose, lastGeneration);
-    }
-
-    public RunAssignment withNewChapter(boolean requested) {
-        return new RunAssignment(
-                setup, plan, workers, fence, otherMachines, requested, excludesFaulty, purpose, lastGeneration);
     }
 
     /**
@@ -76,44 +60,23 @@ public record RunAssignment(
             return this;
         }
         List<Long> steps = contender.point().schedule().steps(plan.lastStep());
-        return new RunAssignment(
-                setup.withRounds(steps),
-                plan.withRounds(steps, contender.haltStep(plan.lastStep())),
-                workers,
-                fence,
-                otherMachines,
-                newChapter,
-                excludesFaulty,
-                purpose,
-                lastGeneration);
+        return with().setup(setup.withRoundSteps(steps))
+                .plan(plan.withRounds(steps, contender.haltStep(plan.lastStep())))
+                .build();
     }
 
     /** Returns a copy that keeps its fingerprint and has no audits, because the ledger checks every step. */
     public RunAssignment forReplay() {
-        return new RunAssignment(
-                setup,
-                plan.withoutAudits(),
-                workers,
-                fence,
-                ClusterSpec.FingerprintMismatchPolicy.WAIT,
-                false,
-                excludesFaulty,
-                Purpose.REPLAY,
-                lastGeneration);
+        return with().plan(plan.withoutAudits())
+                .otherMachines(ClusterSpec.FingerprintMismatchPolicy.WAIT)
+                .newChapter(false)
+                .purpose(Purpose.REPLAY)
+                .build();
     }
 
     /** Returns a copy for a run that began with this numerics version. */
     public RunAssignment withInitialArithmetic(Arithmetic arithmetic) {
-        return new RunAssignment(
-                setup.withArithmetic(arithmetic),
-                plan,
-                workers,
-                fence,
-                otherMachines,
-                newChapter,
-                excludesFaulty,
-                purpose,
-                lastGeneration);
+        return withSetup(setup.withArithmetic(arithmetic));
     }
 
     /**

@@ -1,5 +1,6 @@
 package org.steelworks.core.run;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.stream.Stream;
 import org.steelworks.core.aeron.Endpoint;
@@ -19,6 +20,7 @@ import org.steelworks.core.run.machine.PendingRollback;
  * @param ended how the run ended, or null if it is active or has been resumed
  * @param generations the chapter's latest generations, oldest first
  */
+@RecordBuilder
 record RunState(
         long fence,
         GenerationPlan plan,
@@ -27,7 +29,8 @@ record RunState(
         RunEvent.RollbackDecided rollback,
         RunEvent.Ended ended,
         List<Finding> findings,
-        List<FormedGeneration> generations) {
+        List<FormedGeneration> generations)
+        implements RunStateBuilder.With {
     /** Bounds the state. Only generations whose members have not reached the run's folder are needed. */
     private static final int KEPT_GENERATIONS = 256;
 
@@ -41,38 +44,36 @@ record RunState(
         }
         if (event instanceof RunEvent.Started started) {
             boolean resumed = ended != null && !ended.completed();
-            return new RunState(
-                    started.fence(), plan, feed, chapter, rollback, resumed ? null : ended, findings, generations);
+            return with().fence(started.fence()).ended(resumed ? null : ended).build();
         }
         if (event instanceof RunEvent.FingerprintTaken taken) {
             Chapter updated = new Chapter(chapter.number(), chapter.step(), taken.fingerprint(), chapter.differs());
-            return new RunState(fence, plan, feed, updated, rollback, ended, findings, generations);
+            return withChapter(updated);
         }
         if (event instanceof RunEvent.ChapterBegun begun) {
-            return new RunState(fence, plan, feed, begun.chapter(), null, ended, findings, List.of());
+            return with().chapter(begun.chapter())
+                    .rollback(null)
+                    .generations(List.of())
+                    .build();
         }
         if (event instanceof RunEvent.GenerationFormed formed) {
             List<FormedGeneration> latest = Stream.concat(
                             generations.stream(), Stream.of(FormedGeneration.of(formed.plan())))
                     .skip(generations.size() < KEPT_GENERATIONS ? 0 : 1)
                     .toList();
-            return new RunState(fence, formed.plan(), formed.feed(), chapter, rollback, ended, findings, latest);
+            return with().plan(formed.plan())
+                    .feed(formed.feed())
+                    .generations(latest)
+                    .build();
         }
         if (event instanceof RunEvent.DeviceFound found) {
-            return new RunState(
-                    fence,
-                    plan,
-                    feed,
-                    chapter,
-                    rollback,
-                    ended,
-                    Stream.concat(findings.stream(), Stream.of(found.finding())).toList(),
-                    generations);
+            return withFindings(
+                    Stream.concat(findings.stream(), Stream.of(found.finding())).toList());
         }
         if (event instanceof RunEvent.RollbackDecided decided) {
-            return new RunState(fence, plan, feed, chapter, decided, ended, findings, generations);
+            return withRollback(decided);
         }
-        return new RunState(fence, plan, feed, chapter, rollback, (RunEvent.Ended) event, findings, generations);
+        return withEnded((RunEvent.Ended) event);
     }
 
     /** Returns what the run folder holds, together with a journalled verdict that may not have reached it. */
@@ -82,15 +83,9 @@ record RunState(
         }
         PendingRollback decided = rollback.audits().rollback().toPending();
         PendingRollback other = folder.requiredRollback();
-        return new RunStorage.History(
-                folder.lastRecordedStep(),
-                folder.published(),
-                folder.data(),
-                folder.hasPendingDataChanges(),
-                folder.chapter(),
-                folder.validationMissing(),
-                other != null && other.lastGoodStep() < decided.lastGoodStep() ? other : decided,
-                rollback.audits(),
-                folder.mayLackCorrection());
+        return folder.with()
+                .requiredRollback(other != null && other.lastGoodStep() < decided.lastGoodStep() ? other : decided)
+                .audits(rollback.audits())
+                .build();
     }
 }

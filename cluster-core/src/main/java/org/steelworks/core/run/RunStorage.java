@@ -1,5 +1,6 @@
 package org.steelworks.core.run;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
@@ -41,6 +42,7 @@ public interface RunStorage {
      * @param mayLackCorrection whether a release without the {@linkplain Fingerprint#CORRECTION correction} may have
      *     computed recorded steps
      */
+    @RecordBuilder
     record History(
             long lastRecordedStep,
             long published,
@@ -50,7 +52,8 @@ public interface RunStorage {
             boolean validationMissing,
             PendingRollback requiredRollback,
             AuditRecord audits,
-            boolean mayLackCorrection) {
+            boolean mayLackCorrection)
+            implements RunStorageHistoryBuilder.With {
         /** Creates the history of a run that only corrected releases have computed. */
         public History(
                 long lastRecordedStep,

@@ -1,5 +1,6 @@
 package org.steelworks.core.schedule;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -15,7 +16,9 @@ import org.steelworks.core.id.JobId;
  * @param place orders the waiting jobs that have been first in the queue; {@link #NO_PLACE} for all others
  * @param run null while the job waits
  */
-public record Demand(JobId job, Owner owner, int priority, long order, Size size, boolean exempt, long place, Run run) {
+@RecordBuilder
+public record Demand(JobId job, Owner owner, int priority, long order, Size size, boolean exempt, long place, Run run)
+        implements DemandBuilder.With {
     public static final long NO_PLACE = Long.MAX_VALUE;
 
     static final Comparator<Demand> BY_PRIORITY_AND_AGE =
@@ -82,15 +85,7 @@ public record Demand(JobId job, Owner owner, int priority, long order, Size size
     }
 
     public Demand on(List<DeviceKind> kinds) {
-        return new Demand(
-                job,
-                owner,
-                priority,
-                order,
-                new Size(size.min(), size.max(), kinds, size.countsAsRun()),
-                exempt,
-                place,
-                run);
+        return withSize(new Size(size.min(), size.max(), kinds, size.countsAsRun()));
     }
 
     /** Chooses the kind on which the first budget gives the job the most workers. Later budgets break ties. */

@@ -1,5 +1,6 @@
 package org.steelworks.data.feed;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,6 +30,7 @@ import org.steelworks.data.shard.ShardSet;
  * @param vocabSize the number of embedding rows. Token IDs must be smaller.
  * @param validation the validation data, or null
  */
+@RecordBuilder
 public record ShardRequest(
         RunId run,
         List<DataSpec.ShardSource> sets,
@@ -42,7 +44,8 @@ public record ShardRequest(
         long seed,
         FeedPlan plan,
         int vocabSize,
-        Validation validation) {
+        Validation validation)
+        implements ShardRequestBuilder.With {
 
     /**
      * Shards added to a set.
@@ -103,43 +106,12 @@ public record ShardRequest(
 
     /** Returns a copy with another padding token, or one that leaves the token to the indexes. */
     public ShardRequest withPadding(int id, boolean fromIndexes) {
-        return new ShardRequest(
-                run,
-                sets,
-                added,
-                listed,
-                record,
-                sequenceLength,
-                id,
-                fromIndexes,
-                order,
-                seed,
-                plan,
-                vocabSize,
-                validation);
+        return with().padId(id).padFromIndexes(fromIndexes).build();
     }
 
     /** Whether the run is new, and therefore uses all shards found. */
     public boolean begins() {
         return listed.isEmpty();
-    }
-
-    /** Returns a copy that requires the given shards. */
-    public ShardRequest withListed(List<List<ListedShard>> shards) {
-        return new ShardRequest(
-                run,
-                sets,
-                added,
-                shards,
-                record,
-                sequenceLength,
-                padId,
-                padFromIndexes,
-                order,
-                seed,
-                plan,
-                vocabSize,
-                validation);
     }
 
     /** Returns a copy with added shards. */
@@ -150,20 +122,7 @@ public record ShardRequest(
         List<ListedShard> set = new ArrayList<>(all.get(addition.set()));
         set.addAll(shards);
         all.set(addition.set(), set);
-        return new ShardRequest(
-                run,
-                sets,
-                additions,
-                all,
-                record,
-                sequenceLength,
-                padId,
-                padFromIndexes,
-                order,
-                seed,
-                plan,
-                vocabSize,
-                validation);
+        return with().added(additions).listed(all).build();
     }
 
     /** The requirements for the training shards. */

@@ -1,5 +1,6 @@
 package org.steelworks.eval.run;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,6 +26,7 @@ import org.steelworks.eval.task.reward.ExactMatch;
  * @param promptOptions the prompting options
  * @param base a replacement for an adapter's base model, or null
  */
+@RecordBuilder
 public record EvalSpec(
         Path model,
         Path tokenizer,
@@ -36,7 +38,8 @@ public record EvalSpec(
         List<String> promptMappers,
         ModelDevice device,
         PromptOptions promptOptions,
-        Path base) {
+        Path base)
+        implements EvalSpecBuilder.With {
     /** No limit. */
     public static final long ALL = Long.MAX_VALUE;
 
@@ -97,28 +100,5 @@ public record EvalSpec(
     public Path data(EvalTask task) {
         Path taskFolder = data.resolve(task.key());
         return Files.isDirectory(taskFolder) ? taskFolder : data;
-    }
-
-    public EvalSpec withModel(Path other) {
-        return new EvalSpec(
-                other, tokenizer, tasks, data, out, limit, fewShot, promptMappers, device, promptOptions, base);
-    }
-
-    public EvalSpec withLimit(long samples) {
-        return new EvalSpec(
-                model, tokenizer, tasks, data, out, samples, fewShot, promptMappers, device, promptOptions, base);
-    }
-
-    public EvalSpec withFewShot(int examples) {
-        return new EvalSpec(
-                model, tokenizer, tasks, data, out, limit, examples, promptMappers, device, promptOptions, base);
-    }
-
-    public EvalSpec withPromptOptions(PromptOptions other) {
-        return new EvalSpec(model, tokenizer, tasks, data, out, limit, fewShot, promptMappers, device, other, base);
-    }
-
-    public EvalSpec withPromptMappers(List<String> names) {
-        return new EvalSpec(model, tokenizer, tasks, data, out, limit, fewShot, names, device, promptOptions, base);
     }
 }

@@ -1,5 +1,6 @@
 package org.steelworks.gpu.plan;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.generation.RankPlan;
 import org.steelworks.core.leaf.LeafRange;
@@ -28,6 +29,7 @@ import org.steelworks.core.spec.TrainSpec;
  * @param fragmentation the memory lost to allocator fragmentation
  * @param processOverhead the JVM, libtorch and their code
  */
+@RecordBuilder
 public record MemoryPlan(
         long masterWeights,
         long computeWeights,
@@ -39,7 +41,8 @@ public record MemoryPlan(
         long snapshots,
         long activations,
         long fragmentation,
-        long processOverhead) {
+        long processOverhead)
+        implements MemoryPlanBuilder.With {
     /** A worker's baseline resident memory, measured with a model of a thousand parameters. */
     static final long PROCESS_BYTES = 270L << 20;
     /**
@@ -124,18 +127,7 @@ public record MemoryPlan(
     /** Adjusts a GPU worker's plan for {@linkplain DevicePlan#sumsOnHost() partial sums on the host}. */
     public MemoryPlan withSumsOnHost(ParameterTable table, TrainSpec train, int workers) {
         long roots = table.elements() * train.reduceDtype().dtype().bytes() * maxRoots(train.leaves(), workers);
-        return new MemoryPlan(
-                masterWeights,
-                computeWeights,
-                gradients - roots + hostSumBytes(table, train, workers),
-                receivedGradients,
-                reference,
-                teacher,
-                moments,
-                snapshots,
-                activations,
-                fragmentation,
-                processOverhead);
+        return withGradients(gradients - roots + hostSumBytes(table, train, workers));
     }
 
     /**

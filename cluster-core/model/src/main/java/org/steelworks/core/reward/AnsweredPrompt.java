@@ -3,6 +3,7 @@ package org.steelworks.core.reward;
 import static org.steelworks.core.json.Mappers.JSON;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -40,6 +41,7 @@ public record AnsweredPrompt(
      * @param cutOff whether a limit ended it
      * @param parts the named rewards before weighting
      */
+    @RecordBuilder
     public record Scored(
             String text,
             int tokens,
@@ -48,7 +50,8 @@ public record AnsweredPrompt(
             double advantage,
             boolean cutOff,
             List<Double> parts,
-            Transcript transcript) {
+            Transcript transcript)
+            implements AnsweredPromptScoredBuilder.With {
         public Scored {
             parts = List.copyOf(parts);
         }
@@ -56,15 +59,9 @@ public record AnsweredPrompt(
         private Scored truncatedTo(int characters) {
             Transcript kept = transcript.limitedTo(Math.max(1, characters / CHARS_PER_MESSAGE));
             int maxChars = fairLength(Stream.concat(Stream.of(text), kept.texts()), characters);
-            return new Scored(
-                    elideMiddle(text, maxChars),
-                    tokens,
-                    verdict,
-                    reward,
-                    advantage,
-                    cutOff,
-                    parts,
-                    kept.withTexts(part -> elideMiddle(part, maxChars)));
+            return with().text(elideMiddle(text, maxChars))
+                    .transcript(kept.withTexts(part -> elideMiddle(part, maxChars)))
+                    .build();
         }
     }
 

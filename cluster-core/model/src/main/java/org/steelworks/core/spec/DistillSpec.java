@@ -1,5 +1,6 @@
 package org.steelworks.core.spec;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -23,6 +24,7 @@ import java.util.regex.Pattern;
  * @param source the teacher as the recipe names it: a path or {@code stages.N}. For a prepared run, it is the Hugging
  *     Face folder with the teacher's weights
  */
+@RecordBuilder
 public record DistillSpec(
         ModelSpec teacher,
         double weight,
@@ -33,7 +35,8 @@ public record DistillSpec(
         List<Integer> stopIds,
         List<Integer> teacherEnds,
         List<Integer> answerEnds,
-        String source) {
+        String source)
+        implements DistillSpecBuilder.With {
     private static final Pattern STAGE = Pattern.compile("stages\\.([0-9]{1,9})");
 
     public DistillSpec {
@@ -74,23 +77,7 @@ public record DistillSpec(
     }
 
     public DistillSpec withTeacher(ModelSpec model, String folder) {
-        return new DistillSpec(
-                model, weight, beta, temperature, onPolicy, newTokens, stopIds, teacherEnds, answerEnds, folder);
-    }
-
-    public DistillSpec withStopIds(List<Integer> ids) {
-        return new DistillSpec(
-                teacher, weight, beta, temperature, onPolicy, newTokens, ids, teacherEnds, answerEnds, source);
-    }
-
-    public DistillSpec withTeacherEnds(List<Integer> ids) {
-        return new DistillSpec(
-                teacher, weight, beta, temperature, onPolicy, newTokens, stopIds, ids, answerEnds, source);
-    }
-
-    public DistillSpec withAnswerEnds(List<Integer> ids) {
-        return new DistillSpec(
-                teacher, weight, beta, temperature, onPolicy, newTokens, stopIds, teacherEnds, ids, source);
+        return with().teacher(model).source(folder).build();
     }
 
     /**

@@ -1,5 +1,6 @@
 package org.steelworks.core.spec;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.Map;
 
@@ -22,6 +23,7 @@ import java.util.Map;
  * @param epochs the number of epochs, or 0 if the recipe sets the steps
  * @param onPolicy which answers the student of a teacher samples itself; null if the run has no teacher
  */
+@RecordBuilder
 public record ExamplesSpec(
         List<Source> train,
         List<Source> validation,
@@ -36,7 +38,8 @@ public record ExamplesSpec(
         boolean packed,
         double maxBad,
         double epochs,
-        OnPolicy onPolicy) {
+        OnPolicy onPolicy)
+        implements ExamplesSpecBuilder.With {
     /** The input row formats. {@code auto} detects the format from a row's fields. */
     public static final List<String> FORMATS =
             List.of("auto", "alpaca", "sharegpt", "messages", "preference", "prompt");
@@ -181,33 +184,6 @@ public record ExamplesSpec(
     }
 
     public ExamplesSpec withSources(List<Source> newTrain, List<Source> newValidation) {
-        return with(newTrain, newValidation, template, onPolicy);
-    }
-
-    public ExamplesSpec withOnPolicy(OnPolicy sampling) {
-        return with(train, validation, template, sampling);
-    }
-
-    public ExamplesSpec withTemplate(String newTemplate) {
-        return with(train, validation, newTemplate, onPolicy);
-    }
-
-    private ExamplesSpec with(
-            List<Source> newTrain, List<Source> newValidation, String newTemplate, OnPolicy sampling) {
-        return new ExamplesSpec(
-                newTrain,
-                newValidation,
-                validationShare,
-                format,
-                fields,
-                newTemplate,
-                system,
-                thinking,
-                specialInText,
-                tooLong,
-                packed,
-                maxBad,
-                epochs,
-                sampling);
+        return with().train(newTrain).validation(newValidation).build();
     }
 }

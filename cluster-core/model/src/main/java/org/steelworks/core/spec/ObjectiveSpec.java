@@ -1,5 +1,6 @@
 package org.steelworks.core.spec;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.function.Function;
 
@@ -73,6 +74,7 @@ public record ObjectiveSpec(int sampleLength, Method method) {
      * @param listedEnds the EOS tokens that the starting model's generation config lists but its tokenizer does not. A
      *     run records them when it starts
      */
+    @RecordBuilder
     public record Grpo(
             int completions,
             int promptTokens,
@@ -90,7 +92,7 @@ public record ObjectiveSpec(int sampleLength, Method method) {
             boolean confined,
             List<Integer> listedEnds,
             FeedbackSpec feedback)
-            implements Method {
+            implements Method, ObjectiveSpecGrpoBuilder.With {
         /** Built-in rewards. */
         public static final List<String> REWARDS = List.of("gsm8k", "choice_zh", "choice_en");
 
@@ -138,30 +140,6 @@ public record ObjectiveSpec(int sampleLength, Method method) {
         public <T> T match(Function<Sft, T> sft, Function<Dpo, T> dpo, Function<Grpo, T> grpo) {
             return grpo.apply(this);
         }
-
-        public Grpo withFeedback(FeedbackSpec newFeedback) {
-            return with(confined, listedEnds, newFeedback);
-        }
-
-        private Grpo with(boolean isConfined, List<Integer> eosTokenIds, FeedbackSpec newFeedback) {
-            return new Grpo(
-                    completions,
-                    promptTokens,
-                    newTokens,
-                    temperature,
-                    topP,
-                    clip,
-                    kl,
-                    entropy,
-                    scaled,
-                    mean,
-                    reward,
-                    command,
-                    seesAll,
-                    isConfined,
-                    eosTokenIds,
-                    newFeedback);
-        }
     }
 
     public RunKind kind() {
@@ -185,15 +163,11 @@ public record ObjectiveSpec(int sampleLength, Method method) {
 
     /** Returns a copy whose reward command is confined, for a job submitted without the admin role. */
     ObjectiveSpec asConfined() {
-        return method instanceof Grpo grpo
-                ? new ObjectiveSpec(sampleLength, grpo.with(true, grpo.listedEnds, grpo.feedback))
-                : this;
+        return method instanceof Grpo grpo ? new ObjectiveSpec(sampleLength, grpo.withConfined(true)) : this;
     }
 
     ObjectiveSpec withExtraEosTokenIds(List<Integer> eosTokenIds) {
-        return method instanceof Grpo grpo
-                ? new ObjectiveSpec(sampleLength, grpo.with(grpo.confined, eosTokenIds, grpo.feedback))
-                : this;
+        return method instanceof Grpo grpo ? new ObjectiveSpec(sampleLength, grpo.withListedEnds(eosTokenIds)) : this;
     }
 
     public ObjectiveSpec withSampleLength(int length) {

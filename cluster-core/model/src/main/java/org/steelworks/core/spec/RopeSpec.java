@@ -1,5 +1,6 @@
 package org.steelworks.core.spec;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,7 @@ import java.util.Map;
  * @param shortFactors LongRoPE's divisor of each frequency, within the original context
  * @param longFactors LongRoPE's divisors beyond it. They are only passed on to exports
  */
+@RecordBuilder
 public record RopeSpec(
         double theta,
         Scaling scaling,
@@ -32,7 +34,8 @@ public record RopeSpec(
         boolean truncate,
         double rotaryFraction,
         List<Double> shortFactors,
-        List<Double> longFactors) {
+        List<Double> longFactors)
+        implements RopeSpecBuilder.With {
 
     public RopeSpec {
         shortFactors = List.copyOf(shortFactors);
@@ -99,22 +102,6 @@ public record RopeSpec(
     public static RopeSpec llama3(
             double theta, double factor, int originalPositions, double slowTurns, double fastTurns) {
         return new RopeSpec(theta, Scaling.LLAMA3, factor, originalPositions, slowTurns, fastTurns, 1, false);
-    }
-
-    /** Returns a copy with another {@link #rotaryFraction}. */
-    public RopeSpec withRotaryFraction(double fraction) {
-        return new RopeSpec(
-                theta,
-                scaling,
-                factor,
-                originalPositions,
-                slowTurns,
-                fastTurns,
-                attentionFactor,
-                truncate,
-                fraction,
-                shortFactors,
-                longFactors);
     }
 
     /** The number of leading elements of a head that form the rotated pairs. The halves of that range are paired. */

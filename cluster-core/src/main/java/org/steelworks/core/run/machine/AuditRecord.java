@@ -1,5 +1,6 @@
 package org.steelworks.core.run.machine;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -27,6 +28,7 @@ import org.steelworks.core.reason.ReasonCode;
  * @param devices which devices computed which steps. Absent in the files of earlier releases, and then derived from the
  *     other fields
  */
+@RecordBuilder
 public record AuditRecord(
         long lastCleanStep,
         List<Span> unchecked,
@@ -37,7 +39,8 @@ public record AuditRecord(
         Rollback rollback,
         long supersededGeneration,
         boolean hadQuorum,
-        DeviceHistory devices) {
+        DeviceHistory devices)
+        implements AuditRecordBuilder.With {
     public static final AuditRecord EMPTY =
             new AuditRecord(0, List.of(), List.of(), List.of(), List.of(), List.of(), null, 0, false, null);
 
@@ -62,20 +65,6 @@ public record AuditRecord(
 
     private static Stream<Work> work(List<Span> spans, Trust.State state) {
         return spans.stream().map(span -> Work.undated(span.worker(), span.from(), span.to(), state));
-    }
-
-    public AuditRecord withDevices(DeviceHistory next) {
-        return new AuditRecord(
-                lastCleanStep,
-                unchecked,
-                unverified,
-                disputed,
-                superseded,
-                faulty,
-                rollback,
-                supersededGeneration,
-                hadQuorum,
-                next);
     }
 
     /**

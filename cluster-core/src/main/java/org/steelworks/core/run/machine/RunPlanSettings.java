@@ -1,5 +1,6 @@
 package org.steelworks.core.run.machine;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
@@ -26,6 +27,7 @@ import org.steelworks.core.model.IdleAdvice;
  * @param idleAdvice null for a run on CPUs
  * @param haltStep the step after which the run ends for a round of its sweep, or else {@code lastStep}
  */
+@RecordBuilder
 public record RunPlanSettings(
         int leaves,
         int[] bucketElements,
@@ -41,7 +43,8 @@ public record RunPlanSettings(
         Function<Digest128[], Digest128> digestFold,
         AuditSettings audit,
         IdleAdvice idleAdvice,
-        long haltStep) {
+        long haltStep)
+        implements RunPlanSettingsBuilder.With {
     /**
      * The steps between weight digests. It is the same for all runs, so that a ledger does not depend on what wrote it.
      */
@@ -88,7 +91,7 @@ public record RunPlanSettings(
 
     /** @param roundSteps see {@code RunSetup} */
     public RunPlanSettings withRounds(List<Long> roundSteps, long nextHaltStep) {
-        return with(snapshotDue.or(roundSteps::contains), audit, nextHaltStep);
+        return withSnapshotDue(snapshotDue.or(roundSteps::contains)).withHaltStep(nextHaltStep);
     }
 
     /** Size of the weights and the two moments, all in fp32. */
@@ -97,25 +100,6 @@ public record RunPlanSettings(
     }
 
     public RunPlanSettings withoutAudits() {
-        return with(snapshotDue, AuditSettings.OFF, haltStep);
-    }
-
-    private RunPlanSettings with(LongPredicate newSnapshotDue, AuditSettings newAudit, long newHaltStep) {
-        return new RunPlanSettings(
-                leaves,
-                bucketElements,
-                units,
-                minWorkers,
-                maxWorkers,
-                replicas,
-                lastStep,
-                weightsDigestEvery,
-                skipNonFinite,
-                newSnapshotDue,
-                saveEveryNs,
-                digestFold,
-                newAudit,
-                idleAdvice,
-                newHaltStep);
+        return withAudit(AuditSettings.OFF);
     }
 }

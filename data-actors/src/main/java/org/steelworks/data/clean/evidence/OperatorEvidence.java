@@ -1,5 +1,6 @@
 package org.steelworks.data.clean.evidence;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -21,6 +22,7 @@ import org.steelworks.data.clean.StatisticRange;
  * @param droppedBytes the size that the dropped texts would have in the output
  * @param firstDroppedBy the names of this filter and of the later filters that would also drop the first example
  */
+@RecordBuilder
 public record OperatorEvidence(
         List<DropExample> examples,
         Map<Integer, Long> bins,
@@ -28,7 +30,8 @@ public record OperatorEvidence(
         List<BoundaryExample> low,
         List<BoundaryExample> high,
         long droppedBytes,
-        List<String> firstDroppedBy) {
+        List<String> firstDroppedBy)
+        implements OperatorEvidenceBuilder.With {
     static final int MAX_EXAMPLES = 10;
     static final int MAX_NEAREST = 3;
     static final int MAX_LABELS = 1000;
@@ -93,15 +96,15 @@ public record OperatorEvidence(
     }
 
     OperatorEvidence withIndexOffset(long offset) {
-        return new OperatorEvidence(
-                examples.stream()
+        return with().examples(examples.stream()
                         .map(example -> example.withIndexOffset(offset))
-                        .toList(),
-                bins,
-                labels,
-                low.stream().map(example -> example.withIndexOffset(offset)).toList(),
-                high.stream().map(example -> example.withIndexOffset(offset)).toList(),
-                droppedBytes,
-                firstDroppedBy);
+                        .toList())
+                .low(low.stream()
+                        .map(example -> example.withIndexOffset(offset))
+                        .toList())
+                .high(high.stream()
+                        .map(example -> example.withIndexOffset(offset))
+                        .toList())
+                .build();
     }
 }

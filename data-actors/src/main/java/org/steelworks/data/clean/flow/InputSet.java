@@ -1,5 +1,6 @@
 package org.steelworks.data.clean.flow;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -21,6 +22,7 @@ import org.steelworks.data.read.unit.TextFileOptions;
  * @param recipeDigest identifies the recipe and its parameters. Work done under another digest is not reused.
  * @param earlierRecipeDigests the digests that the recipe had in earlier releases, whose finished results stay valid
  */
+@RecordBuilder
 public record InputSet(
         String name,
         List<Path> paths,
@@ -29,7 +31,8 @@ public record InputSet(
         TextFileOptions texts,
         OperatorRecipe recipe,
         String recipeDigest,
-        List<String> earlierRecipeDigests) {
+        List<String> earlierRecipeDigests)
+        implements InputSetBuilder.With {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
     private static final Set<String> RESERVED_NAMES = Set.of("quarantine", "trace", "events");
 

@@ -1,5 +1,6 @@
 package org.steelworks.data.clean.flow;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -33,13 +34,15 @@ import org.steelworks.text.encoding.Encoding;
  * @param earlierDigests this plan's digests under the rules of earlier releases, whose finished results stay valid
  * @param peakBytes an estimate of the disk space that the job needs
  */
+@RecordBuilder
 public record PreparePlan(
         PrepareSpec spec,
         List<Unit> units,
         String digest,
         List<String> earlierDigests,
         List<String> notes,
-        long peakBytes) {
+        long peakBytes)
+        implements PreparePlanBuilder.With {
     /** The version of the reading and cleaning rules. Raised when the same inputs and recipes would give other output. */
     public static final int OUTPUT_VERSION = 3;
 
@@ -85,7 +88,7 @@ public record PreparePlan(
                 .toList());
         List<String> allNotes =
                 Stream.concat(notes.stream(), informed.notes().stream()).toList();
-        return new PreparePlan(changed.spec, units, digest, earlierDigests, allNotes, peakBytes);
+        return with().spec(changed.spec).notes(allNotes).build();
     }
 
     /**
@@ -95,30 +98,10 @@ public record PreparePlan(
     public PreparePlan withOperators(List<Operator> operators) {
         OperatorRecipe first = spec.sets().get(0).recipe();
         OperatorRecipe recipe = new OperatorRecipe(first.name(), operators, first.models());
-        List<InputSet> sets = spec.sets().stream()
-                .map(set -> new InputSet(
-                        set.name(),
-                        set.paths(),
-                        set.format(),
-                        set.textField(),
-                        set.texts(),
-                        recipe,
-                        set.recipeDigest(),
-                        set.earlierRecipeDigests()))
-                .toList();
-        PrepareSpec changed = new PrepareSpec(
-                sets,
-                spec.out(),
-                spec.rules(),
-                spec.traceDocuments(),
-                spec.parallelism(),
-                spec.unitBytes(),
-                spec.longestLine());
-        return new PreparePlan(changed, units, digest, earlierDigests, notes, peakBytes);
-    }
-
-    public PreparePlan withUnits(List<Unit> newUnits) {
-        return new PreparePlan(spec, newUnits, digest, earlierDigests, notes, peakBytes);
+        List<InputSet> sets =
+                spec.sets().stream().map(set -> set.withRecipe(recipe)).toList();
+        PrepareSpec changed = spec.withSets(sets);
+        return withSpec(changed);
     }
 
     /** Reads the document counts of all work units, which must all be complete. */

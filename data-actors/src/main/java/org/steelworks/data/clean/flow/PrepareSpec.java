@@ -1,5 +1,6 @@
 package org.steelworks.data.clean.flow;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.nio.file.Path;
 import java.util.List;
 import org.steelworks.data.read.record.ReadingRules;
@@ -16,6 +17,7 @@ import org.steelworks.data.read.record.ReadingRules;
  * @param unitBytes the size of a unit on disk
  * @param longestLine the maximum line length in bytes. Each concurrent batch may use a few times this much memory.
  */
+@RecordBuilder
 public record PrepareSpec(
         List<InputSet> sets,
         Path out,
@@ -23,7 +25,8 @@ public record PrepareSpec(
         int traceDocuments,
         int parallelism,
         long unitBytes,
-        int longestLine) {
+        int longestLine)
+        implements PrepareSpecBuilder.With {
     /** Every document is traced. */
     public static final int TRACE_ALL = Integer.MAX_VALUE;
 
@@ -79,14 +82,10 @@ public record PrepareSpec(
 
     /** Traces a sample of the given size. */
     public PrepareSpec withTraceSample(int documents) {
-        return new PrepareSpec(sets, out, rules, documents, parallelism, unitBytes, longestLine);
-    }
-
-    public PrepareSpec withRules(ReadingRules newRules) {
-        return new PrepareSpec(sets, out, newRules, traceDocuments, parallelism, unitBytes, longestLine);
+        return withTraceDocuments(documents);
     }
 
     public PrepareSpec withMaxLineBytes(int bytes) {
-        return new PrepareSpec(sets, out, rules, traceDocuments, parallelism, unitBytes, bytes);
+        return withLongestLine(bytes);
     }
 }

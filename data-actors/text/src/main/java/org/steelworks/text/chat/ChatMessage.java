@@ -1,5 +1,6 @@
 package org.steelworks.text.chat;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -13,8 +14,10 @@ import java.util.stream.Stream;
  * @param callId the ID of the call that a tool result answers, or empty
  * @param name the function that produced a tool result, or empty
  */
+@RecordBuilder
 public record ChatMessage(
-        String role, String content, List<ToolCall> calls, String reasoning, String callId, String name) {
+        String role, String content, List<ToolCall> calls, String reasoning, String callId, String name)
+        implements ChatMessageBuilder.With {
 
     public ChatMessage {
         if (role.isBlank() || role.indexOf('\n') >= 0) {
@@ -32,16 +35,6 @@ public record ChatMessage(
     /** A text-only turn. */
     public ChatMessage(String role, String content) {
         this(role, content, List.of());
-    }
-
-    /** The same message with another text. */
-    public ChatMessage withContent(String text) {
-        return new ChatMessage(role, text, calls, reasoning, callId, name);
-    }
-
-    /** The same message with other reasoning. */
-    public ChatMessage withReasoning(String text) {
-        return new ChatMessage(role, content, calls, text, callId, name);
     }
 
     /** Whether the answer has reasoning, in its field or in a block at the start of its text. An empty block is none. */

@@ -134,17 +134,15 @@ public final class ToolSupport {
         if (message.calls().isEmpty() || (rendersCalls && !needsStringArguments)) {
             return message;
         }
-        return new ChatMessage(
-                message.role(),
-                rendersCalls ? message.content() : message.text(),
-                rendersCalls
-                        ? message.calls().stream()
-                                .map(ToolSupport::withStringArguments)
-                                .toList()
-                        : List.of(),
-                message.reasoning(),
-                message.callId(),
-                message.name());
+        return message.with()
+                .content(rendersCalls ? message.content() : message.text())
+                .calls(
+                        rendersCalls
+                                ? message.calls().stream()
+                                        .map(ToolSupport::withStringArguments)
+                                        .toList()
+                                : List.of())
+                .build();
     }
 
     static ToolCall withStringArguments(ToolCall call) {

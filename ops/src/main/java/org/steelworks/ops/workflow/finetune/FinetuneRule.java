@@ -1,5 +1,6 @@
 package org.steelworks.ops.workflow.finetune;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.ArrayList;
@@ -103,6 +104,7 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
      * @param packable whether a row may hold several examples
      * @param episodes null without an environment
      */
+    @RecordBuilder
     record Data(
             RunKind kind,
             long examples,
@@ -113,7 +115,8 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
             List<Integer> heldOutLengths,
             boolean sampled,
             boolean packable,
-            Episodes episodes) {
+            Episodes episodes)
+            implements FinetuneRuleDataBuilder.With {
         Data(
                 RunKind kind,
                 long examples,
@@ -134,32 +137,7 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
         }
 
         Data withoutPacking() {
-            return new Data(
-                    kind,
-                    examples,
-                    heldOut,
-                    lengths,
-                    answerTokens,
-                    sharedPrefix,
-                    heldOutLengths,
-                    sampled,
-                    false,
-                    episodes);
-        }
-
-        /** The only length is then the limit of a prompt. */
-        Data withEpisodes(Episodes facts) {
-            return new Data(
-                    kind,
-                    examples,
-                    heldOut,
-                    lengths,
-                    answerTokens,
-                    sharedPrefix,
-                    heldOutLengths,
-                    sampled,
-                    packable,
-                    facts);
+            return withPackable(false);
         }
 
         boolean hasEpisodes() {
@@ -205,6 +183,7 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
      * @param upperLayersOnly whether the adapter leaves out the lower half of the layers
      * @param nf4 whether the adapter's base is stored in 4 bits
      */
+    @RecordBuilder
     record StepConfig(
             boolean lora,
             int length,
@@ -213,44 +192,31 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
             boolean packed,
             boolean activationCheckpointing,
             boolean upperLayersOnly,
-            boolean nf4) {
+            boolean nf4)
+            implements FinetuneRuleStepConfigBuilder.With {
         StepConfig(
                 boolean lora, int length, int rows, int microBatch, boolean packed, boolean activationCheckpointing) {
             this(lora, length, rows, microBatch, packed, activationCheckpointing, false, false);
         }
 
         StepConfig inUpperLayers() {
-            return new StepConfig(lora, length, rows, microBatch, packed, activationCheckpointing, true, nf4);
+            return withUpperLayersOnly(true);
         }
 
         StepConfig withBaseOf(Method trained) {
-            return new StepConfig(
-                    lora,
-                    length,
-                    rows,
-                    microBatch,
-                    packed,
-                    activationCheckpointing,
-                    upperLayersOnly,
-                    trained == Method.QLORA);
+            return withNf4(trained == Method.QLORA);
         }
 
         StepConfig withBatch(int newRows, int newMicroBatch) {
-            return new StepConfig(
-                    lora, length, newRows, newMicroBatch, packed, activationCheckpointing, upperLayersOnly, nf4);
+            return with().rows(newRows).microBatch(newMicroBatch).build();
         }
 
         /** Returns this shape with the batch of a recipe, which includes the user's overrides. */
         StepConfig withBatchOf(RunSpec.Training run) {
-            return new StepConfig(
-                    lora,
-                    run.data().sequenceLength(),
-                    run.train().globalBatch(),
-                    run.train().microBatch(),
-                    packed,
-                    activationCheckpointing,
-                    upperLayersOnly,
-                    nf4);
+            return with().length(run.data().sequenceLength())
+                    .rows(run.train().globalBatch())
+                    .microBatch(run.train().microBatch())
+                    .build();
         }
     }
 

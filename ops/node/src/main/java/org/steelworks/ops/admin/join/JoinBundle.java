@@ -5,6 +5,7 @@ import static org.steelworks.ops.admin.join.JoinJson.JSON;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -37,6 +38,7 @@ import org.steelworks.core.node.Revocations;
  * @param enrolmentKey a PKCS12 store with the key that signs invited machines' certificates. Null except on control
  *     nodes.
  */
+@RecordBuilder
 public record JoinBundle(
         int format,
         String node,
@@ -51,7 +53,8 @@ public record JoinBundle(
         String password,
         String dataKey,
         @JsonInclude(JsonInclude.Include.NON_NULL) JobStorage jobs,
-        @JsonInclude(JsonInclude.Include.NON_NULL) byte[] enrolmentKey) {
+        @JsonInclude(JsonInclude.Include.NON_NULL) byte[] enrolmentKey)
+        implements JoinBundleBuilder.With {
     /** The file in the node's folder with the authority's certificate, for HTTPS clients. */
     public static final String AUTHORITY_FILE = "ca.pem";
 
@@ -130,21 +133,7 @@ public record JoinBundle(
     }
 
     JoinBundle withPorts(int newPort, int newDataPort) {
-        return new JoinBundle(
-                format,
-                node,
-                host,
-                newPort,
-                newDataPort,
-                roles,
-                control,
-                expires,
-                keyStore,
-                trustStore,
-                password,
-                dataKey,
-                jobs,
-                enrolmentKey);
+        return with().port(newPort).dataPort(newDataPort).build();
     }
 
     /**

@@ -282,7 +282,7 @@ final class Registrar {
                         && !dataKeys(before).equals(set.keys())) {
                     throw new Refusal("another steel cert rotate has changed the data key: wait for it to end");
                 }
-                return before.withDataKeys(set.keys());
+                return before.replaceDataKeys(set.keys());
             });
         }
         Set<String> names = members.get().keySet();

@@ -1,6 +1,7 @@
 package org.steelworks.ops.admin.join;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,6 +24,7 @@ import org.steelworks.core.node.Revocations;
  * @param dataKeys the data keys, empty until the first rotation. The first key encrypts, and all keys decrypt.
  * @param latestNumber the highest number that an ephemeral machine has had, or 0
  */
+@RecordBuilder
 record Registry(
         long version,
         Map<String, Machine> enrolled,
@@ -31,7 +33,8 @@ record Registry(
         Set<String> revokedInvitations,
         Revocations revoked,
         List<String> dataKeys,
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) long latestNumber) {
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) long latestNumber)
+        implements RegistryBuilder.With {
     static final Registry EMPTY =
             new Registry(0, Map.of(), Set.of(), Map.of(), Set.of(), Revocations.NONE, List.of(), 0);
 
@@ -108,7 +111,7 @@ record Registry(
         Set<Long> numbers = absent.stream().map(EphemeralMachine::number).collect(Collectors.toSet());
         Map<String, Machine> machines = new HashMap<>(enrolled);
         return machines.values().removeIf(machine -> numbers.contains(machine.number()))
-                ? new Registry(version + 1, machines, named, uses, revokedInvitations, revoked, dataKeys, latestNumber)
+                ? with().version(version + 1).enrolled(machines).build()
                 : this;
     }
 
@@ -122,8 +125,7 @@ record Registry(
     }
 
     Registry name(String name) {
-        return new Registry(
-                version + 1, enrolled, with(named, name), uses, revokedInvitations, revoked, dataKeys, latestNumber);
+        return with().version(version + 1).named(with(named, name)).build();
     }
 
     /** Revokes a name's certificates issued up to {@code time}. Also revokes its enrolment, even if that is later. */
@@ -138,12 +140,13 @@ record Registry(
     }
 
     Registry revokeInvitation(String id) {
-        return new Registry(
-                version + 1, enrolled, named, uses, with(revokedInvitations, id), revoked, dataKeys, latestNumber);
+        return with().version(version + 1)
+                .revokedInvitations(with(revokedInvitations, id))
+                .build();
     }
 
-    Registry withDataKeys(List<String> keys) {
-        return new Registry(version + 1, enrolled, named, uses, revokedInvitations, revoked, keys, latestNumber);
+    Registry replaceDataKeys(List<String> keys) {
+        return with().version(version + 1).dataKeys(keys).build();
     }
 
     /**

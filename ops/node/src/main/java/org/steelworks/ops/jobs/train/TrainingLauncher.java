@@ -579,7 +579,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         RunAssignment assignment = assignment(spec, folder, dataState.validationSamples())
                 .asContender(request.contender())
                 .withNewChapter(newChapter)
-                .withExclusions(excludesFaulty)
+                .withExcludesFaulty(excludesFaulty)
                 .withPurpose(request.repair() ? RunAssignment.Purpose.REPAIR : RunAssignment.Purpose.TRAIN);
         Consumer<RunObservation> listeners =
                 new RunLog(request.dir(), node.clock()).andThen(node.watcher()).andThen(mirror);
@@ -667,7 +667,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                         validationSamples,
                         request.workers(),
                         request.fence())
-                .afterGeneration(request.lastGeneration())
+                .withLastGeneration(request.lastGeneration())
                 .withInitialArithmetic(firstArithmetic);
     }
 

@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.process;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.id.WorkerId;
@@ -23,6 +24,7 @@ import org.steelworks.core.spec.TrainSpec;
  * @param exclusion why the worker is excluded, or null
  * @param busy why the worker turns a job away until GPU memory is free, or null
  */
+@RecordBuilder
 public record SlotStatus(
         WorkerId worker,
         State state,
@@ -38,25 +40,11 @@ public record SlotStatus(
         long step,
         TrainSpec.Device device,
         Exclusion exclusion,
-        Reason busy) {
+        Reason busy)
+        implements SlotStatusBuilder.With {
     /** Returns the status of a slot that cannot work, whatever its process does. */
     SlotStatus failed(Reason cause) {
-        return new SlotStatus(
-                worker,
-                State.FAILED,
-                pid,
-                incarnation,
-                restarts,
-                run,
-                cause,
-                lastProgress,
-                staleFrames,
-                nativeArrays,
-                generation,
-                step,
-                device,
-                exclusion,
-                busy);
+        return with().state(State.FAILED).lastFailure(cause).build();
     }
 
     public enum State {

@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.status;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,7 @@ import org.steelworks.ops.platform.machine.NodeFigures;
  * @param ephemeral the ephemeral machines that are enrolled, sorted by name
  * @param health the last hour, from which {@link SupervisionTree} is built
  */
+@RecordBuilder
 public record ClusterSnapshot(
         long takenAtMs,
         long changeId,
@@ -43,7 +45,8 @@ public record ClusterSnapshot(
         List<KnownNode> missing,
         List<EphemeralMachine> ephemeral,
         ControlPlane control,
-        Map<String, Health> health) {
+        Map<String, Health> health)
+        implements ClusterSnapshotBuilder.With {
     public ClusterSnapshot {
         members = List.copyOf(members);
         workers = List.copyOf(workers);
@@ -106,21 +109,11 @@ public record ClusterSnapshot(
     /** Returns a copy with the parts that change with the time. */
     ClusterSnapshot withAlerts(
             long nowMs, List<Alert> currentAlerts, ControlPlane currentControl, Map<String, Health> currentHealth) {
-        return new ClusterSnapshot(
-                nowMs,
-                changeId,
-                members,
-                workers,
-                jobs,
-                actors,
-                events,
-                nodes,
-                runs,
-                currentAlerts,
-                missing,
-                ephemeral,
-                currentControl,
-                currentHealth);
+        return with().takenAtMs(nowMs)
+                .alerts(currentAlerts)
+                .control(currentControl)
+                .health(currentHealth)
+                .build();
     }
 
     /** A node is declared lost some time after it stopped answering. */

@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.status;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.steelworks.core.job.JobState;
@@ -25,6 +26,7 @@ import org.steelworks.core.run.machine.WorkerTime;
  * @param progressSignals the {@code working} and {@code repeating} events since the last step
  * @param times how the run's workers spend a step
  */
+@RecordBuilder
 public record RunFacts(
         long stateSinceMs,
         long step,
@@ -37,7 +39,8 @@ public record RunFacts(
         long checkpointsFailingSinceMs,
         Reason checkpointFailure,
         ProgressSignals progressSignals,
-        List<WorkerTime> times) {
+        List<WorkerTime> times)
+        implements RunFactsBuilder.With {
     private static final double SMOOTHING = 0.2;
     /** Reasons that describe progress rather than a wait. */
     private static final List<ReasonCode> PROGRESS_REASONS = List.of(
@@ -85,19 +88,7 @@ public record RunFacts(
         }
         boolean isFirstStep = lastStepAtMs == 0;
         if (!isFirstStep && job.step() == step) {
-            return new RunFacts(
-                    stateSinceMs,
-                    step,
-                    lastStepAtMs,
-                    stepSeconds,
-                    waitStartMs,
-                    lastCheckpointAtMs,
-                    savedStep,
-                    checkpointEvery,
-                    checkpointsFailingSinceMs,
-                    checkpointFailure,
-                    progressSignals,
-                    times);
+            return with().waitingSinceMs(waitStartMs).checkpointStep(savedStep).build();
         }
         double latestStepSeconds =
                 isFirstStep || job.step() < step ? Double.NaN : (nowMs - lastStepAtMs) / 1000.0 / (job.step() - step);
@@ -130,63 +121,19 @@ public record RunFacts(
             boolean intervalMeasurable = lastCheckpointAtMs != 0 && checkpointsFailingSinceMs == 0;
             long interval =
                     intervalMeasurable ? Math.max(checkpointEvery, eventStep - checkpointStep) : checkpointEvery;
-            return new RunFacts(
-                    stateSinceMs,
-                    step,
-                    lastStepAtMs,
-                    stepSeconds,
-                    waitingSinceMs,
-                    event.timeMs(),
-                    eventStep,
-                    interval,
-                    0,
-                    Reason.NONE,
-                    progressSignals,
-                    times);
+            return with().lastCheckpointAtMs(event.timeMs())
+                    .checkpointStep(eventStep)
+                    .checkpointEvery(interval)
+                    .checkpointsFailingSinceMs(0)
+                    .checkpointFailure(Reason.NONE)
+                    .build();
         } else if (event.type().equals("checkpoint_failed")) {
-            return new RunFacts(
-                    stateSinceMs,
-                    step,
-                    lastStepAtMs,
-                    stepSeconds,
-                    waitingSinceMs,
-                    lastCheckpointAtMs,
-                    checkpointStep,
-                    checkpointEvery,
-                    checkpointsFailingSinceMs == 0 ? event.timeMs() : checkpointsFailingSinceMs,
-                    event.reason(),
-                    progressSignals,
-                    times);
+            return with().checkpointsFailingSinceMs(
+                            checkpointsFailingSinceMs == 0 ? event.timeMs() : checkpointsFailingSinceMs)
+                    .checkpointFailure(event.reason())
+                    .build();
         }
-        return new RunFacts(
-                stateSinceMs,
-                step,
-                lastStepAtMs,
-                stepSeconds,
-                waitingSinceMs,
-                lastCheckpointAtMs,
-                checkpointStep,
-                checkpointEvery,
-                checkpointsFailingSinceMs,
-                checkpointFailure,
-                progressSignals.withEvent(event),
-                times);
-    }
-
-    RunFacts withTimes(List<WorkerTime> latest) {
-        return new RunFacts(
-                stateSinceMs,
-                step,
-                lastStepAtMs,
-                stepSeconds,
-                waitingSinceMs,
-                lastCheckpointAtMs,
-                checkpointStep,
-                checkpointEvery,
-                checkpointsFailingSinceMs,
-                checkpointFailure,
-                progressSignals,
-                latest);
+        return withProgressSignals(progressSignals.withEvent(event));
     }
 
     /** Masks the numbers in a reason, so that reasons compare equal if only a step or worker number differs. */

@@ -37,20 +37,11 @@ final class WorkerRule {
     }
 
     private static WorkerView withStatus(WorkerView worker, State state, String device, long step, long generation) {
-        return new WorkerView(
-                worker.id(),
-                worker.node(),
-                worker.pid(),
-                device,
-                worker.job(),
-                state,
-                step,
-                generation,
-                worker.restarts(),
-                worker.lastFailure(),
-                worker.changedMs(),
-                worker.progressMs(),
-                worker.exclusion(),
-                worker.busy());
+        return worker.with()
+                .device(device)
+                .state(state)
+                .step(step)
+                .generation(generation)
+                .build();
     }
 }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.status;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.platform.health.StatusMessage;
@@ -22,6 +23,7 @@ import org.steelworks.ops.platform.health.StatusMessage;
  * @param exclusion why it is excluded from all runs, or null
  * @param busy why it turns a job away until GPU memory is free, or null
  */
+@RecordBuilder
 public record WorkerView(
         String id,
         String node,
@@ -37,7 +39,7 @@ public record WorkerView(
         long progressMs,
         Exclusion exclusion,
         Reason busy)
-        implements StatusMessage {
+        implements StatusMessage, WorkerViewBuilder.With {
 
     /** Creates the status of a worker that turns no job away. */
     public WorkerView(

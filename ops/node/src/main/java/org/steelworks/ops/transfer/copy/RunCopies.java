@@ -91,22 +91,14 @@ public final class RunCopies {
 
     /** Returns the setup with its paths replaced by this node's local folders. */
     public RunSetup withLocalPaths(RunSetup setup) {
-        return new RunSetup(
-                setup.run(),
-                setup.model(),
-                setup.train()
+        return setup.with()
+                .train(setup.train()
                         .mapDistill(distill -> distill.withTeacher(
                                 distill.teacher(),
-                                teacherDir(setup.run(), distill).toString())),
-                setup.sequenceLength(),
-                setup.init().isEmpty() ? "" : initialModelDir(setup.run()).toString(),
-                checkpoints(setup.run()).toString(),
-                setup.checkpointEvery(),
-                setup.validationSamples(),
-                setup.objective(),
-                setup.threads(),
-                setup.arithmetic(),
-                setup.roundSteps());
+                                teacherDir(setup.run(), distill).toString())))
+                .init(setup.init().isEmpty() ? "" : initialModelDir(setup.run()).toString())
+                .checkpoints(checkpoints(setup.run()).toString())
+                .build();
     }
 
     /** Registers a worker as a user of the run's copies. */

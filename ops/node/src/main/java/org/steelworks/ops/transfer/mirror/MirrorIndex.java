@@ -1,5 +1,6 @@
 package org.steelworks.ops.transfer.mirror;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -27,6 +28,7 @@ import org.steelworks.checkpoint.format.CheckpointMetadata;
  * @param token the name of the API token that owns the mirror, empty if a local command created it, or null if the
  *     release that created it recorded no owner
  */
+@RecordBuilder
 record MirrorIndex(
         int format,
         long revision,
@@ -35,7 +37,8 @@ record MirrorIndex(
         List<Long> chapters,
         List<StoredCheckpoint> checkpoints,
         List<StoredCheckpoint> setAside,
-        String token) {
+        String token)
+        implements MirrorIndexBuilder.With {
     /** Format 1 lacks {@code setAside}, {@code token} and {@link StoredCheckpoint#permanent}. */
     static final int FORMAT = 2;
 
@@ -139,25 +142,19 @@ record MirrorIndex(
         List<StoredFile> next = Stream.concat(
                         files.stream().filter(file -> !file.name().equals(changed.name())), Stream.of(changed))
                 .toList();
-        return new MirrorIndex(format, revision + 1, writer, next, chapters, checkpoints, setAside, token);
+        return with().revision(revision + 1).files(next).build();
     }
 
     MirrorIndex ownedBy(String newToken) {
-        return new MirrorIndex(format, revision, writer, files, chapters, checkpoints, setAside, newToken);
+        return withToken(newToken);
     }
 
     /** Moves the matching checkpoints to {@link #setAside}. */
     MirrorIndex settingAside(Predicate<StoredCheckpoint> unusable) {
-        return new MirrorIndex(
-                format,
-                revision,
-                writer,
-                files,
-                chapters,
-                checkpoints.stream().filter(unusable.negate()).toList(),
-                Stream.concat(setAside.stream(), checkpoints.stream().filter(unusable))
-                        .toList(),
-                token);
+        return with().checkpoints(checkpoints.stream().filter(unusable.negate()).toList())
+                .setAside(Stream.concat(setAside.stream(), checkpoints.stream().filter(unusable))
+                        .toList())
+                .build();
     }
 
     /** Whether a run has mirrored a checkpoint, even if it was set aside since. */

@@ -1,5 +1,6 @@
 package org.steelworks.ops.run.finetune;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -26,6 +27,7 @@ import org.steelworks.gpu.plan.ThroughputPlan.ComputedFractions;
  * @param examples the mean number of separate sequences in a micro-batch. A packed row has several
  * @param arithmetic the run's version, which is that of a new run by default
  */
+@RecordBuilder
 public record Workload(
         long steps,
         int length,
@@ -36,7 +38,8 @@ public record Workload(
         List<Long> samples,
         Sampled sampled,
         double examples,
-        Arithmetic arithmetic) {
+        Arithmetic arithmetic)
+        implements WorkloadBuilder.With {
     /**
      * The answers that one micro-batch samples, if none ends early.
      *
@@ -66,21 +69,6 @@ public record Workload(
                         .orElse(null),
                 rowsPerMicroBatch(run),
                 Arithmetic.NEWEST.forNewRun(run));
-    }
-
-    /** Returns the workload of a stored run with this version. */
-    public Workload withArithmetic(Arithmetic stored) {
-        return new Workload(
-                steps,
-                length,
-                maxLength,
-                validationLength,
-                validationBatches,
-                computed,
-                samples,
-                sampled,
-                examples,
-                stored);
     }
 
     private static double rowsPerMicroBatch(RunSpec.Training run) {

@@ -164,17 +164,12 @@ public final class RunOrigin {
             throw new IOException("the adapter in " + folder.checkpoints() + " was trained on other weights than "
                     + folder.base().folder() + ": restore the parent's model.init, and fork it again");
         }
-        CheckpointMetadata updated = new CheckpointMetadata(
-                folder.recipeDigest(),
-                old.fingerprint(),
-                old.step(),
-                old.appliedSteps(),
-                old.dataLedger(),
-                old.nextSample(),
-                folder.model(),
-                folder.tokenizerDigest(),
-                folder.base(),
-                old.optimizer());
+        CheckpointMetadata updated = old.with()
+                .recipeDigest(folder.recipeDigest())
+                .model(folder.model())
+                .tokenizerDigest(folder.tokenizerDigest())
+                .base(folder.base())
+                .build();
         new AtomicPublish(store)
                 .file(old.folder(), Manifest.FILE, ManifestCodec.write(Manifest.of(updated, manifest.buckets())));
     }
