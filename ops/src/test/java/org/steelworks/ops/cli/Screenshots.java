@@ -73,6 +73,9 @@ class Screenshots {
                         recipe,
                         "--name=tiny-model",
                         "--set=train.steps=1000",
+                        "--set=data.validation=[{path: '" + recipe.resolveSibling("held-out") + "'}]",
+                        "--set=train.validate_every=25",
+                        "--set=train.validate_batches=8",
                         "--set=cluster.workers.min=2"));
                 awaitStep(KILL_STEP);
                 long generation = job().path("generation").asLong();
@@ -81,6 +84,7 @@ class Screenshots {
                 assertThat(drill.out()).as(drill.err()).contains("observed");
                 await("a new generation", () -> job().path("generation").asLong() > generation);
                 awaitStep(job().path("step").asLong() + KILL_STEP);
+                await("the worker's return", () -> job().path("workers").asInt() == 2);
                 assertThat(job().path("lost_steps").asLong()).isZero();
                 takeScreenshots(browser.newSession("en-US", WIDTH, 1600));
             } finally {
@@ -89,16 +93,27 @@ class Screenshots {
         }
     }
 
+    /** A run's page names an input with its parent, so the inputs get a folder with a readable name. */
     private Path prepareData() throws IOException {
-        Path clean = folder.resolve("clean");
-        Path tokenizer = folder.resolve("tokenizer");
-        Path text = DOCS.resolve("internals/decisions");
+        Path inputs = Files.createDirectory(folder.resolve("tutorial"));
+        Path text = clean("internals/decisions");
+        Path tokenizer = inputs.resolve("tokenizer");
+        assertSuccess(CliRun.of("tokenizer", "train", "--in", text, "--vocab-size", 512, "--out", tokenizer));
+        pack(text, tokenizer, inputs.resolve("shards"));
+        pack(clean("guides"), tokenizer, inputs.resolve("held-out"));
+        Files.copy(DOCS.resolve("examples/tutorial.json"), inputs.resolve("tutorial.json"));
+        return Files.copy(DOCS.resolve("examples/tutorial.yaml"), inputs.resolve("tutorial.yaml"));
+    }
+
+    private Path clean(String pages) {
+        Path text = DOCS.resolve(pages);
+        Path clean = folder.resolve(text.getFileName());
         assertSuccess(CliRun.of("prepare", "--in", text, "--recipe", "steel-text-corrected", "--out", clean));
-        assertSuccess(CliRun.of("tokenizer", "train", "--in", clean, "--vocab-size", 512, "--out", tokenizer));
-        assertSuccess(CliRun.of(
-                "pack", "--in", clean, "--tokenizer", tokenizer, "--block", 65, "--out", folder.resolve("shards")));
-        Files.copy(DOCS.resolve("examples/tutorial.json"), folder.resolve("tutorial.json"));
-        return Files.copy(DOCS.resolve("examples/tutorial.yaml"), folder.resolve("tutorial.yaml"));
+        return clean;
+    }
+
+    private static void pack(Path text, Path tokenizer, Path shards) {
+        assertSuccess(CliRun.of("pack", "--in", text, "--tokenizer", tokenizer, "--block", 65, "--out", shards));
     }
 
     private void takeScreenshots(BrowserSession visit) throws IOException {
