@@ -4,16 +4,11 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -33,100 +28,72 @@ final class ManualPages implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Files.createDirectories(folder);
-        write(spec.root().commandLine());
+        write(new CommandHelp(spec.root()));
         return 0;
     }
 
-    private void write(CommandLine command) throws IOException {
-        String name = command.getCommandSpec().qualifiedName("-");
-        Files.writeString(folder.resolve(name + ".1"), page(command), StandardCharsets.UTF_8);
-        for (CommandLine sub : command.getSubcommands().values()) {
-            if (!sub.getCommandSpec().usageMessage().hidden()) {
-                write(sub);
-            }
+    private void write(CommandHelp command) throws IOException {
+        Files.writeString(folder.resolve(pageName(command) + ".1"), page(command), StandardCharsets.UTF_8);
+        for (CommandHelp subcommand : command.subcommands()) {
+            write(subcommand);
         }
     }
 
+    private static String pageName(CommandHelp command) {
+        return command.spec().qualifiedName("-");
+    }
+
     /** Renders one page with the man(7) macros. */
-    static String page(CommandLine command) {
-        CommandSpec commandSpec = command.getCommandSpec();
+    private static String page(CommandHelp command) {
         StringBuilder page = new StringBuilder();
-        String name = commandSpec.qualifiedName("-");
+        String name = pageName(command);
         page.append(".TH \"").append(escaped(name.toUpperCase(Locale.ROOT))).append("\" 1 \"\" \"Steelworks\"\n");
-        String[] description = commandSpec.usageMessage().description();
-        page.append(".SH NAME\n").append(escaped(name));
-        page.append(" \\- ")
-                .append(description.length == 0 ? "" : line(description[0]))
-                .append('\n');
-        page.append(".SH SYNOPSIS\n.nf\n");
-        page.append(escaped(plain(command.getHelp().synopsis(0)))).append("\n.fi\n");
-        page.append(".SH DESCRIPTION\n");
-        for (String paragraph : description) {
-            page.append(".PP\n").append(line(paragraph)).append('\n');
+        page.append(".SH NAME\n").append(line(name + " - " + command.summary()));
+        page.append(".SH SYNOPSIS\n").append(line(command.synopsis()));
+        page.append(".SH DESCRIPTION\n").append(line(command.summary()));
+        appendExamples(command, page);
+        page.append(".SH OPTIONS\n");
+        command.parameters().forEach(parameter -> appendArgument(parameter, page));
+        for (CommandHelp.Section section : command.sections()) {
+            page.append(".SS ").append(line(section.heading()));
+            section.options().forEach(option -> appendArgument(option, page));
         }
-        options(command, page);
-        appendCommands(command, page);
-        String[] footer = commandSpec.usageMessage().footer();
-        if (footer.length > 0) {
+        if (!command.subcommands().isEmpty()) {
+            page.append(".SH COMMANDS\n");
+            command.subcommands().forEach(each -> appendItem(pageName(each) + "(1)", each.summary(), page));
+        }
+        if (!command.notes().isEmpty()) {
             page.append(".SH NOTES\n");
-            for (String paragraph : footer) {
-                page.append(paragraph.isBlank() ? ".PP" : line(paragraph)).append('\n');
-            }
+            command.notes().lines().forEach(note -> page.append(note.isBlank() ? ".PP\n" : line(note) + ".br\n"));
         }
         return page.toString();
     }
 
-    private static void options(CommandLine command, StringBuilder page) {
-        CommandSpec commandSpec = command.getCommandSpec();
-        List<PositionalParamSpec> parameters = commandSpec.positionalParameters().stream()
-                .filter(p -> !p.hidden())
-                .toList();
-        List<OptionSpec> options =
-                commandSpec.options().stream().filter(o -> !o.hidden()).toList();
-        if (parameters.isEmpty() && options.isEmpty()) {
-            return;
+    private static void appendExamples(CommandHelp command, StringBuilder page) {
+        if (!command.examples().isEmpty()) {
+            page.append(".SH EXAMPLES\n");
         }
-        page.append(".SH OPTIONS\n");
-        parameters.forEach(parameter -> appendOption(parameter.paramLabel(), parameter, page));
-        for (OptionSpec option : options) {
-            String label = option.arity().max() == 0 ? "" : " " + option.paramLabel();
-            appendOption(String.join(", ", option.names()) + label, option, page);
+        for (HelpEntry.Example example : command.examples()) {
+            page.append(".PP\n").append(line(example.purpose())).append(".RS\n.nf\n");
+            example.commands().forEach(each -> page.append(line(each)));
+            page.append(".fi\n.RE\n");
         }
     }
 
-    private static void appendOption(String title, ArgSpec argument, StringBuilder page) {
-        page.append(".TP\n.B ").append(escaped(title)).append('\n');
-        page.append(escaped(plain(Ansi.OFF.string(String.join(" ", argument.description())))))
-                .append('\n');
+    private static void appendArgument(ArgSpec argument, StringBuilder page) {
+        appendItem(CommandHelp.label(argument), CommandHelp.meaning(argument), page);
     }
 
-    private static void appendCommands(CommandLine command, StringBuilder page) {
-        List<CommandLine> shown = command.getSubcommands().values().stream()
-                .filter(sub -> !sub.getCommandSpec().usageMessage().hidden())
-                .toList();
-        if (shown.isEmpty()) {
-            return;
-        }
-        page.append(".SH COMMANDS\n");
-        for (CommandLine sub : shown) {
-            String[] description = sub.getCommandSpec().usageMessage().description();
-            page.append(".TP\n.B ")
-                    .append(escaped(sub.getCommandSpec().qualifiedName("-")))
-                    .append("(1)\n");
-            page.append(description.length == 0 ? "" : line(description[0])).append('\n');
-        }
+    private static void appendItem(String title, String text, StringBuilder page) {
+        page.append(".TP\n.B ").append(line(title)).append(line(text));
     }
 
     private static String line(String text) {
-        return escaped(plain(Ansi.OFF.string(text)));
-    }
-
-    private static String plain(String text) {
-        return text.strip();
+        return escaped(text) + "\n";
     }
 
     /** Escapes text for roff, which treats a line that starts with a period or an apostrophe as a command. */
-    static String escaped(String text) {
+    private static String escaped(String text) {
         return text.replace("\\", "\\e").replace("-", "\\-").replaceAll("(?m)^([.'])", "\\\\&$1");
     }
 }

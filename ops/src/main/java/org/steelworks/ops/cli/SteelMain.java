@@ -84,6 +84,19 @@ public final class SteelMain implements Runnable, Invocation {
     }
 
     private static int execute(SteelMain main, String... arguments) {
+        CommandLine commandLine = commandLine(main, arguments);
+        int exitCode = executeReportingErrors(commandLine, arguments);
+        main.streams.out().flush();
+        main.streams.err().flush();
+        return exitCode;
+    }
+
+    /** Returns the command line that would parse and run these arguments. */
+    static CommandLine commandLine(Streams streams, String... arguments) {
+        return commandLine(new SteelMain(streams, null), arguments);
+    }
+
+    private static CommandLine commandLine(SteelMain main, String... arguments) {
         Streams streams = main.streams;
         CommandLine commandLine = new CommandLine(main);
         Subcommands.addTo(commandLine, arguments);
@@ -95,10 +108,10 @@ public final class SteelMain implements Runnable, Invocation {
         commandLine.setExecutionExceptionHandler((failure, command, parsed) -> report(failure, command));
         commandLine.setParameterExceptionHandler(SteelMain::reportUsage);
         CommandGroups.showOverview(commandLine);
-        int exitCode = executeReportingErrors(commandLine, arguments);
-        streams.out().flush();
-        streams.err().flush();
-        return exitCode;
+        for (CommandLine subcommand : commandLine.getSubcommands().values()) {
+            new TerminalHelp.Renderer().installIn(subcommand);
+        }
+        return commandLine;
     }
 
     /** Runs the command and reports errors such as OutOfMemoryError, which picocli does not pass to its handlers. */

@@ -6,12 +6,20 @@ import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.steelworks.ops.cli.console.Streams;
+import picocli.CommandLine;
 
 /** The exit code and output of a {@code steel} command that ran in this process. */
 public record CliRun(int exitCode, String out, String err) {
 
     public static CliRun of(Object... arguments) {
         return withInput(new byte[0], arguments);
+    }
+
+    /** Returns the command line for these arguments without running it. Without arguments, it has all commands. */
+    static CommandLine parser(String... arguments) {
+        PrintWriter unused = new PrintWriter(new StringWriter());
+        return SteelMain.commandLine(
+                new Streams(new ByteArrayInputStream(new byte[0]), unused, unused, false), arguments);
     }
 
     public static CliRun withInput(String input, Object... arguments) {

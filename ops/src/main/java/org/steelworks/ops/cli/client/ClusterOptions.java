@@ -20,8 +20,8 @@ public final class ClusterOptions {
     @Option(
             names = "--cluster",
             paramLabel = "URL",
-            description = "URL of the cluster (default: $STEEL_CLUSTER, otherwise " + DEFAULT_URL
-                    + "). With a comma-separated list of control nodes, the first that responds is used.")
+            description = "URL of the cluster, or comma-separated URLs of control nodes, of which the first that"
+                    + " responds is used (default: $STEEL_CLUSTER, otherwise " + DEFAULT_URL + ").")
     private String cluster;
 
     @Option(

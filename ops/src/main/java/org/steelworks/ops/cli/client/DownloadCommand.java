@@ -27,8 +27,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel download}. */
 @Command(
         name = "download",
-        description =
-                "Download a job's model as a Hugging Face folder, an adapter or a GGUF file, or the job's results.",
+        description = "Download a job's model (Hugging Face folder, adapter or GGUF) or its results.",
         mixinStandardHelpOptions = true)
 public final class DownloadCommand implements Callable<Integer> {
     private static final int MAX_RESTARTS = 5;

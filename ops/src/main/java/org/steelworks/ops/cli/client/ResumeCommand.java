@@ -10,8 +10,10 @@ import picocli.CommandLine.Mixin;
 /** {@code steel resume}. */
 @Command(
         name = "resume",
-        description =
-                "Resume a stopped or failed job from its checkpoint, or compute the doubtful or revoked steps or the failed report of a job again.",
+        description = {
+            "Resume a stopped or failed job from its checkpoint.",
+            "The command also computes a job's doubtful or revoked steps, or its failed report, again."
+        },
         mixinStandardHelpOptions = true)
 public final class ResumeCommand implements Callable<Integer> {
     @Mixin

@@ -12,7 +12,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel status}. */
 @Command(
         name = "status",
-        description = "Show a cluster's nodes, workers, unfinished jobs, and the ten jobs that ended last.",
+        description = "Show a cluster's nodes, workers, unfinished jobs and last ten ended jobs.",
         mixinStandardHelpOptions = true)
 public final class StatusCommand implements Callable<Integer> {
     @Spec

@@ -19,8 +19,10 @@ import picocli.CommandLine.Spec;
 /** {@code steel wait}. */
 @Command(
         name = "wait",
-        description =
-                "Wait until jobs have ended. Exits with code 0 only if each of them succeeded, or was dropped by --halving.",
+        description = {
+            "Wait until jobs have ended.",
+            "Exits with code 0 only if each job succeeded, or was dropped by --halving."
+        },
         mixinStandardHelpOptions = true)
 public final class WaitCommand implements Callable<Integer> {
     private static final long POLL_INTERVAL_MS = 500;

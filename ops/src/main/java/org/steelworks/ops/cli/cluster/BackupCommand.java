@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel backup}. */
 @Command(
         name = "backup",
-        description = "Back up a control node's jobs, runs, tokens and keys to one file. The node may be running.",
+        description = {"Back up a control node's jobs, runs, tokens and keys to one file.", "The node may be running."},
         mixinStandardHelpOptions = true,
         footer = {
             "",

@@ -30,30 +30,9 @@ import picocli.CommandLine.Spec;
 /** {@code steel cert}: manages the certificates, join files and invitations of a cluster. */
 @Command(
         name = "cert",
-        description = "Create and revoke the certificates and join files that add machines to a cluster.",
+        description = "Create and revoke the certificates and join files of a cluster's machines.",
         mixinStandardHelpOptions = true,
-        footer = {
-            "",
-            "On the first machine, which others reach at 10.0.0.1:",
-            "",
-            "  steel cert init --host 10.0.0.1",
-            "  steel cert node gpu-2 --host 10.0.0.2      # for each additional machine",
-            "  steel node --join steel-certs/node-1.join",
-            "",
-            "On the other machine, after copying its join file there:",
-            "",
-            "  steel node --join gpu-2.join",
-            "",
-            "One file for machines whose addresses are not known in advance:",
-            "",
-            "  steel cert invite --uses 8 --expires 12h",
-            "  steel cert invite --ephemeral              # for pods and spot machines",
-            "",
-            "High availability: three control nodes that share a database and a folder. Any one of them" + " can fail:",
-            "",
-            "  steel cert init --host 10.0.0.1,10.0.0.2,10.0.0.3 \\",
-            "    --database postgresql://steel:SECRET@10.0.0.9/steel --jobs-dir /shared/steel"
-        })
+        footer = {"", "Copy each join file or invitation to its machine, and give it to steel node --join there."})
 public final class CertCommand implements Runnable {
     private static final String NAME_PATTERN = EnrolmentRule.NAME;
     private static final String CONTROL_FILE = CertificateAuthority.CONTROL_FILE;

@@ -33,13 +33,7 @@ import picocli.CommandLine.Spec;
         name = "doctor",
         description = "Check this machine: Java, CPU cores, memory, disk, libtorch and ports.",
         mixinStandardHelpOptions = true,
-        footer = {
-            "",
-            "Exits with code 1 if a requirement is not met.",
-            "",
-            "Before a machine joins a cluster, run steel doctor --join gpu-2.join. It checks the"
-                    + " machine's address, clock and ports, and the connection to the control node."
-        })
+        footer = {"", "Exits with code 1 if a requirement is not met."})
 public final class DoctorCommand implements Callable<Integer> {
     private static final String DEFAULT_REPORT_FILE = "steel-gpu-report.json";
 
@@ -66,7 +60,8 @@ public final class DoctorCommand implements Callable<Integer> {
     @Option(
             names = "--join",
             paramLabel = "BUNDLE",
-            description = "Join file or invitation. Also check that this machine can join with it.")
+            description = "Join file or invitation. Also check this machine's address, clock and ports, and its"
+                    + " connection to the control node.")
     private Path joinFile;
 
     @Option(

@@ -47,23 +47,28 @@ import picocli.CommandLine.Spec;
 /** {@code steel node}: runs one node of a multi-node cluster in the foreground. */
 @Command(
         name = "node",
-        description = "Start a cluster node in the foreground. SIGTERM or Ctrl-C shuts it down gracefully.",
+        description = {"Start a cluster node in the foreground.", "SIGTERM or Ctrl-C shuts the node down gracefully."},
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "The file F sets steel.* keys. For example, a node that preprocesses data and streams it to" + " runs:",
+            "The file of --config sets steel.* keys. For example, a node that preprocesses data and"
+                    + " streams it to runs:",
             "",
             "  steel {",
-            "    node { name = data-2, dir = data-2, host = 127.0.0.1, port = 7702, roles = [data] }",
-            "    cluster.seed-nodes = [\"127.0.0.1:7701\"]   # control nodes, such as steel up --join-port 7701",
+            "    node { name = data-2, dir = data-2, roles = [data] }",
+            "    node { host = 127.0.0.1, port = 7702 }",
+            "    # control nodes, such as steel up --join-port 7701",
+            "    cluster.seed-nodes = [\"127.0.0.1:7701\"]",
             "    data.threads = 4",
-            "    data.copies = [{of = /corpus, at = /ssd/corpus}]   # local copies of paths that recipes" + " name",
+            "    # local copies of paths that recipes name",
+            "    data.copies = [{of = /corpus, at = /ssd/corpus}]",
             "  }",
             "",
-            "Roles: control runs the job scheduler, the API and the dashboard. gpu runs CPU or GPU"
-                    + " workers and needs no shared folder. data streams its shards to runs and preprocesses data,"
-                    + " for which it needs the jobs' inputs and outputs at the same paths as all other nodes. A"
-                    + " node can have several roles."
+            "A node has one or more roles:",
+            "  control  runs the job scheduler, the API and the dashboard",
+            "  gpu      runs CPU or GPU workers, and needs no shared folder",
+            "  data     streams its shards to runs, and preprocesses data, for which it needs the jobs'"
+                    + " inputs and outputs at the same paths as all other nodes"
         })
 public final class NodeCommand implements Callable<Integer> {
     @Spec

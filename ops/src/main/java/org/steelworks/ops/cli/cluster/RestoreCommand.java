@@ -18,8 +18,10 @@ import picocli.CommandLine.Spec;
 /** {@code steel restore}. */
 @Command(
         name = "restore",
-        description = "Restore a node's folder from a backup, and check each file. Its jobs resume when you start the"
-                + " node.",
+        description = {
+            "Restore a node's folder from a backup, and check each file.",
+            "Its jobs resume when you start the node."
+        },
         mixinStandardHelpOptions = true)
 public final class RestoreCommand implements Callable<Integer> {
     @Spec

@@ -28,13 +28,7 @@ import picocli.CommandLine.Spec;
         description = "Create a support bundle for a bug report: versions, machine details, status, logs, events"
                 + " and recipes. It has no data, weights, tokens or keys.",
         mixinStandardHelpOptions = true,
-        footer = {
-            "",
-            "  steel support steel-cluster/node   # a node's folder: its logs and the records of its jobs",
-            "  steel support runs/mine            # a run folder",
-            "",
-            "The bundle is a zip of text files. Review it before you share it."
-        })
+        footer = {"", "The bundle is a zip of text files. Review it before you share it."})
 public final class SupportCommand implements Callable<Integer> {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss").withZone(ZoneOffset.UTC);

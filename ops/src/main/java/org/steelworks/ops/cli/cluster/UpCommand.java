@@ -20,8 +20,10 @@ import picocli.CommandLine.Spec;
 /** {@code steel up}: runs a whole cluster on this machine, in the foreground. */
 @Command(
         name = "up",
-        description = "Start a cluster on this machine, in the foreground. Ctrl-C stops it. Its jobs resume when"
-                + " you start it again with the same folder.",
+        description = {
+            "Start a cluster on this machine, in the foreground.",
+            "Ctrl-C stops the cluster. Its jobs resume when you start it again with the same folder."
+        },
         mixinStandardHelpOptions = true)
 public final class UpCommand implements Callable<Integer> {
     static final int MAX_DEFAULT_WORKERS = 4;

@@ -33,8 +33,10 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "convert",
-        description = "Convert raw datasets to JSONL documents, one {\"text\"} per line, and fine-tuning datasets"
-                + " to examples.",
+        description = {
+            "Convert raw datasets to JSONL documents or to fine-tuning examples.",
+            "Each document is one line {\"text\": …}."
+        },
         mixinStandardHelpOptions = true)
 public final class ConvertCommand implements Callable<Integer> {
     @Spec

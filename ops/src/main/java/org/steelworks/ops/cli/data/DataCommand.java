@@ -60,9 +60,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel data}: shows or changes the data of a training run, or writes a sample dataset. */
 @Command(
         name = "data",
-        description =
-                "Show the examples of a fine-tuning recipe or the samples of a step, or add shards to a running or stopped run and"
-                        + " change its data mixture.",
+        description = "Show or write examples, or change the data of a run.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "(show | add | mix | example)")
 public final class DataCommand implements Runnable {
@@ -81,10 +79,10 @@ public final class DataCommand implements Runnable {
     @Command(
             name = "show",
             description = {
-                "Print examples of an sft, dpo or grpo recipe as the model sees them. Tokens that count in"
-                        + " the loss are between « and ». Then print the files that were read, the use of each field, the unused fields,"
-                        + " length statistics, and how many records are"
-                        + " truncated, skipped or invalid, and why.",
+                "Print examples of an sft, dpo or grpo recipe as the model sees them.",
+                "Tokens that count in the loss are between « and ». The output ends with the files that were"
+                        + " read, the use of each field, the unused fields, length statistics, and how many records"
+                        + " are truncated, skipped or invalid, and why.",
                 "With --json, each example is one line with its token IDs and labels. The label -100 masks a"
                         + " token from the loss. In a preference pair, rejected_ids and rejected_labels hold the"
                         + " rejected answer.",
@@ -190,10 +188,7 @@ public final class DataCommand implements Runnable {
                 "The new blocks are shuffled with the blocks that remain in the current epoch. Blocks that"
                         + " were already trained on are not repeated in this epoch. A running run adds the shards"
                         + " between two steps, and a stopped run when it resumes. events.jsonl records the step. A"
-                        + " shard that the run already has is rejected.",
-                "",
-                "steel data add ID PATH...        for a cluster job",
-                "steel data add --dir D PATH...   for a stopped run of steel train"
+                        + " shard that the run already has is rejected."
             },
             mixinStandardHelpOptions = true)
     int add(
@@ -237,14 +232,7 @@ public final class DataCommand implements Runnable {
                 "Write a sample dataset.",
                 "The task orders turns free-text orders into JSON, and is meant for a pretrained model. The task chat"
                         + " asks about the quickstart's corpus, and has recipes for the quickstart's model. The task steel-llm is a miniature of Steel-LLM's raw data and recipes, for docs/guides/reproduce-steel-llm.md."
-                        + " The task rooms teaches tool calls over several turns, and has a recipe, a reward program and an OpenEnv server.",
-                "",
-                "steel data example --task orders cafe",
-                "steel finetune HuggingFaceTB/SmolLM2-135M-Instruct --data cafe/orders.csv --out cafe/sft",
-                "",
-                "steel quickstart",
-                "steel data example chat",
-                "steel train chat/sft.yaml --dir chat/sft"
+                        + " The task rooms teaches tool calls over several turns, and has a recipe, a reward program and an OpenEnv server."
             },
             mixinStandardHelpOptions = true)
     int example(
@@ -308,10 +296,7 @@ public final class DataCommand implements Runnable {
                         + " is formed), and a stopped run from its next step. Each set continues from its current"
                         + " position, so no block is repeated or skipped in an epoch. Sets that you do not name keep"
                         + " their weights. Weight 0 pauses a set. The recipe is not changed. events.jsonl records the"
-                        + " step after which the weights changed.",
-                "",
-                "steel data mix ID SET=WEIGHT...        for a cluster job",
-                "steel data mix --dir D SET=WEIGHT...   for a stopped run of steel train"
+                        + " step after which the weights changed."
             },
             mixinStandardHelpOptions = true)
     int mix(

@@ -49,10 +49,8 @@ import picocli.CommandLine.Spec;
 /** {@code steel pack}: tokenizes documents and packs them into training shards. */
 @Command(
         name = "pack",
-        description = "Tokenize documents and pack them into shards (token files) for pretraining, or convert the token"
-                + " files of other tools.",
-        mixinStandardHelpOptions = true,
-        footer = {"", "steel pack inspect F shows the contents of a shard."})
+        description = "Tokenize documents, or convert token files, into shards for pretraining.",
+        mixinStandardHelpOptions = true)
 public final class PackCommand implements Callable<Integer> {
     /** The number of packing processes that Steel-LLM used. */
     private static final int STEEL_LLM_PROCESSES = 64;

@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel prepare}: cleans raw text. */
 @Command(
         name = "prepare",
-        description = "Preprocess raw text: clean, filter and deduplicate it with a recipe of operators.",
+        description = "Clean, filter and deduplicate raw text with a recipe of operators.",
         mixinStandardHelpOptions = true,
         footer = {
             "",

@@ -66,11 +66,12 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "finetune",
         description = {
-            "Fine-tune a model on your own file without a recipe, and compare it with the original on held-out data.",
-            "Questions with answers and conversations lead to SFT, preference pairs to DPO, plain documents to"
-                    + " continued pretraining, --reward or --environment to GRPO, and --teacher to distillation."
-                    + " DIR gets recipe.yaml with every choice, the run,"
-                    + " and the exported model. With --cluster, the recipe is submitted instead, and --wait fetches the results."
+            "Fine-tune a model on your own data, without a recipe.",
+            "Questions with answers and conversations lead to SFT, preference pairs to DPO, plain"
+                    + " documents to continued pretraining, --reward or --environment to GRPO, and --teacher to"
+                    + " distillation. The result is compared with MODEL on held-out data. DIR gets recipe.yaml"
+                    + " with every choice, the run, and the exported model. With --cluster, the recipe is"
+                    + " submitted instead, and --wait fetches the results."
         },
         modelTransformer = SharedOptionHelp.class,
         mixinStandardHelpOptions = true)

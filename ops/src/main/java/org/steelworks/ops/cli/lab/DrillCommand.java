@@ -34,17 +34,7 @@ import picocli.CommandLine.Spec;
         name = "drill",
         description = "Inject one fault, and compare the promised recovery with the observed one.",
         mixinStandardHelpOptions = true,
-        subcommands = DrillCampaignCommand.class,
-        footer = {
-            "",
-            "  steel drill kill node-1/w0          # kill a worker on this machine; steel status lists" + " them",
-            "  steel drill hang gpu-2 --for 10s    # pause this machine's node and its workers",
-            "  steel drill cut machine-2           # disconnect a machine of steel lab",
-            "  steel drill slow machine-2 --rate 50Mbit",
-            "  steel drill fill runs/mine          # make the run's checkpoint writes fail for a while",
-            "  steel drill corrupt runs/mine/checkpoints/step-100",
-            "  steel drill campaign --for 10m      # many random faults, in a new lab"
-        })
+        subcommands = DrillCampaignCommand.class)
 public final class DrillCommand implements Runnable {
     private static final String TARGET_HELP = "A worker such as node-1/w0, or a node. It must run on this machine.";
 

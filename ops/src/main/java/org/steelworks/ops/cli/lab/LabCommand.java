@@ -32,16 +32,13 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "  steel lab up --machines 3       # in the foreground; Ctrl-C stops the machines",
-            "  steel submit RECIPE --follow    # in a second terminal",
-            "  steel lab kill 3                # like a power cut; steel lab start restarts it",
-            "  steel lab cut 2                 # disconnect it; steel lab heal reconnects it",
-            "  steel lab slow 2 --rate 100Mbit",
-            "",
-            "The machines are network namespaces on an isolated bridge."
+            "The machines are network namespaces on an isolated bridge. Ctrl-C in the terminal of steel"
+                    + " lab up stops them."
         })
 public final class LabCommand implements Runnable {
     private static final int STARTUP_TIMEOUT_S = 120;
+    private static final String DIR_HELP = "Folder of the lab (default: ${DEFAULT-VALUE}).";
+    private static final String MACHINE_HELP = "Number of the machine, from 1.";
 
     @Spec
     private CommandSpec spec;
@@ -132,9 +129,10 @@ public final class LabCommand implements Runnable {
 
     @Command(name = "kill", description = "Kill a machine, like a power cut.", mixinStandardHelpOptions = true)
     int kill(
-            @Parameters(paramLabel = "MACHINE") int machine,
+            @Parameters(paramLabel = "MACHINE", description = MACHINE_HELP) int machine,
             @Option(names = "--wipe", description = "Also erase its disk.") boolean wipe,
-            @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
+            @Option(names = "--dir", paramLabel = "D", defaultValue = LabControl.FOLDER, description = DIR_HELP)
+                    Path dir)
             throws IOException {
         int exitCode = sendRequest(dir, "kill " + machine);
         return wipe ? sendRequest(dir, "wipe " + machine) : exitCode;
@@ -142,44 +140,51 @@ public final class LabCommand implements Runnable {
 
     @Command(name = "start", description = "Start a machine that was killed.", mixinStandardHelpOptions = true)
     int start(
-            @Parameters(paramLabel = "MACHINE") int machine,
-            @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
+            @Parameters(paramLabel = "MACHINE", description = MACHINE_HELP) int machine,
+            @Option(names = "--dir", paramLabel = "D", defaultValue = LabControl.FOLDER, description = DIR_HELP)
+                    Path dir)
             throws IOException {
         return sendRequest(dir, "start " + machine);
     }
 
     @Command(name = "cut", description = "Disconnect a machine from the network.", mixinStandardHelpOptions = true)
     int cut(
-            @Parameters(paramLabel = "MACHINE") int machine,
+            @Parameters(paramLabel = "MACHINE", description = MACHINE_HELP) int machine,
             @Option(
                             names = "--data",
                             description =
                                     "Block only the data plane, like a firewall that allows only the control connection.")
                     boolean data,
-            @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
+            @Option(names = "--dir", paramLabel = "D", defaultValue = LabControl.FOLDER, description = DIR_HELP)
+                    Path dir)
             throws IOException {
         return sendRequest(dir, (data ? "cut-data " : "cut ") + machine);
     }
 
     @Command(name = "slow", description = "Limit a machine's network bandwidth.", mixinStandardHelpOptions = true)
     int slow(
-            @Parameters(paramLabel = "MACHINE") int machine,
+            @Parameters(paramLabel = "MACHINE", description = MACHINE_HELP) int machine,
             @Mixin RateOption limit,
-            @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
+            @Option(names = "--dir", paramLabel = "D", defaultValue = LabControl.FOLDER, description = DIR_HELP)
+                    Path dir)
             throws IOException {
         return sendRequest(dir, "slow " + machine + " " + limit.rate());
     }
 
     @Command(name = "heal", description = "Reconnect a machine at full speed.", mixinStandardHelpOptions = true)
     int heal(
-            @Parameters(paramLabel = "MACHINE") int machine,
-            @Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir)
+            @Parameters(paramLabel = "MACHINE", description = MACHINE_HELP) int machine,
+            @Option(names = "--dir", paramLabel = "D", defaultValue = LabControl.FOLDER, description = DIR_HELP)
+                    Path dir)
             throws IOException {
         return sendRequest(dir, "heal " + machine);
     }
 
     @Command(name = "add", description = "Add a machine.", mixinStandardHelpOptions = true)
-    int add(@Option(names = "--dir", defaultValue = LabControl.FOLDER) Path dir) throws IOException {
+    int add(
+            @Option(names = "--dir", paramLabel = "D", defaultValue = LabControl.FOLDER, description = DIR_HELP)
+                    Path dir)
+            throws IOException {
         return sendRequest(dir, "add 0");
     }
 

@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel check}: compares an OpenAI-compatible server with a model. */
 @Command(
         name = "check",
-        description = "Check that an OpenAI-compatible server, such as llama.cpp, Ollama or vLLM, runs this model.",
+        description = "Check that an OpenAI-compatible server, such as llama.cpp, runs this model.",
         mixinStandardHelpOptions = true,
         footer = {
             "",

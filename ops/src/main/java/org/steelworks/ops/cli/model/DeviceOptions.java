@@ -26,9 +26,8 @@ final class DeviceOptions {
     @Option(
             names = "--threads",
             paramLabel = "T",
-            description =
-                    "Number of compute threads. For chat, check, generate, sample and serve on the CPU decoder, the default"
-                            + " is the number of CPU cores, up to " + MAX_DEFAULT_THREADS + ". Otherwise it is 1.")
+            description = "Compute threads (default: one per CPU core, at most " + MAX_DEFAULT_THREADS
+                    + ", on the CPU decoder of chat, check, generate, sample and serve; otherwise 1).")
     private Integer threads;
 
     @Spec

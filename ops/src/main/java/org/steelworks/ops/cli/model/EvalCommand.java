@@ -46,20 +46,29 @@ import picocli.CommandLine.Spec;
 /** {@code steel eval}: scores a model. */
 @Command(
         name = "eval",
-        description = "Evaluate a model on benchmarks, or on your own examples or text. An interrupted evaluation"
-                + " resumes. Needs a model, --data, --out, and --tasks or --environment.",
+        description = "Evaluate a model on benchmarks, or on your own examples or text.",
         mixinStandardHelpOptions = true,
         subcommands = EvalCompareCommand.class,
         footer = {
             "",
-            "Each task reads DIR/TASK, or otherwise DIR, in the dataset's published layout. cmmlu:"
-                    + " test/SUBJECT.csv and dev/SUBJECT.csv. ceval: val/SUBJECT_val.csv. mmlu:"
-                    + " test/SUBJECT_test.csv. gsm8k: test.jsonl. humaneval: HumanEval.jsonl. ppl: a folder written"
-                    + " by steel pack. hellaswag: hellaswag_val.jsonl. arc_easy: ARC-Easy-Test.jsonl. arc_challenge:"
-                    + " ARC-Challenge-Test.jsonl. piqa: valid.jsonl and valid-labels.lst. winogrande: dev.jsonl."
-                    + " openbookqa: test.jsonl. bpb: any documents. examples: any fine-tuning examples."
-                    + " Results are written to D/MODEL/results_TIME.json and"
-                    + " samples_TASK_TIME.jsonl."
+            "Each task reads DIR/TASK, or otherwise DIR, in the dataset's published layout:",
+            "  cmmlu          test/SUBJECT.csv and dev/SUBJECT.csv",
+            "  ceval          val/SUBJECT_val.csv",
+            "  mmlu           test/SUBJECT_test.csv",
+            "  gsm8k          test.jsonl",
+            "  humaneval      HumanEval.jsonl",
+            "  hellaswag      hellaswag_val.jsonl",
+            "  arc_easy       ARC-Easy-Test.jsonl",
+            "  arc_challenge  ARC-Challenge-Test.jsonl",
+            "  piqa           valid.jsonl and valid-labels.lst",
+            "  winogrande     dev.jsonl",
+            "  openbookqa     test.jsonl",
+            "  ppl            a folder written by steel pack",
+            "  bpb            any documents",
+            "  examples       any fine-tuning examples",
+            "",
+            "--environment replaces --tasks. Results are written to D/MODEL/results_TIME.json and"
+                    + " samples_TASK_TIME.jsonl. An interrupted evaluation resumes."
         })
 public final class EvalCommand implements Callable<Integer> {
     private static final String NEWEST = "newest";

@@ -29,8 +29,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel export}: writes a checkpoint as a Hugging Face folder or a GGUF file. */
 @Command(
         name = "export",
-        description = "Export a checkpoint as a Hugging Face model folder (safetensors), or as a GGUF file for"
-                + " llama.cpp and Ollama.",
+        description = "Export a checkpoint as a Hugging Face folder or a GGUF file.",
         mixinStandardHelpOptions = true)
 public final class ExportCommand implements Callable<Integer> {
     @Spec

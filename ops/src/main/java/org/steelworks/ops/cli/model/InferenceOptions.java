@@ -15,17 +15,15 @@ final class InferenceOptions {
     @Option(
             names = "--precision",
             paramLabel = "PRECISION",
-            description =
-                    "Precision of the matrix products: fp32 or bf16-mixed (default: ${DEFAULT-VALUE}). bf16-mixed is"
-                            + " meant for GPUs, and is slower on CPUs without bf16 instructions.")
+            description = "Precision of matrix products: fp32 or bf16-mixed, which is slower on CPUs without bf16"
+                    + " instructions (default: ${DEFAULT-VALUE}).")
     private String precision = TrainSpec.Precision.FP32.key();
 
     @Option(
             names = "--quantize",
             paramLabel = "TYPE",
-            description =
-                    "int8: round the weights to 8 bits when they are loaded. That is faster on a CPU and takes less"
-                            + " memory, but changes the answers slightly.")
+            description = "int8: load the weights in 8 bits. Takes less memory and is faster on a CPU, but changes the"
+                    + " answers slightly.")
     private String quantize;
 
     ModelDevice modelDevice() {

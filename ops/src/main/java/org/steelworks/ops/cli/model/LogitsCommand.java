@@ -39,8 +39,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel logits}: computes a model's logits, loss and gradients for given tokens. */
 @Command(
         name = "logits",
-        description =
-                "Compute a model's logits, loss and gradients for given token IDs (forward and backward" + " pass).",
+        description = "Compute a model's logits, loss and gradients for given token IDs.",
         mixinStandardHelpOptions = true,
         footer = {
             "",

@@ -43,8 +43,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "sample",
-        description =
-                "Rejection sampling: generate answers to prompts, and keep the correct ones as fine-tuning" + " data.",
+        description = "Generate answers, and keep the correct ones as data (rejection sampling).",
         mixinStandardHelpOptions = true,
         footer = {
             "",

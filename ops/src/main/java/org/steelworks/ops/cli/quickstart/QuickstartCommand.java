@@ -40,9 +40,11 @@ import picocli.CommandLine.Spec;
 /** {@code steel quickstart}. */
 @Command(
         name = "quickstart",
-        description = "Go from raw files to an evaluated model on a bundled corpus, in three to four minutes. One"
-                + " worker is killed during training to show recovery. With --in, train a model on your own"
-                + " text within a time budget.",
+        description = {
+            "Train and evaluate a small model, on a bundled corpus or on your own text.",
+            "The bundled corpus takes three to four minutes. One worker is killed during training to"
+                    + " show recovery."
+        },
         mixinStandardHelpOptions = true)
 public final class QuickstartCommand implements Callable<Integer> {
     private static final int DEFAULT_MINUTES = 10;

@@ -19,8 +19,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel config}: validates and prints recipes without running them. */
 @Command(
         name = "config",
-        description = "Validate a recipe (training configuration), print it with all defaults, or print the recipe"
-                + " schema.",
+        description = "Validate a recipe, print it with all defaults, or print the recipe schema.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "(schema|print|validate)")
 public final class ConfigCommand implements Runnable {

@@ -6,10 +6,9 @@ import picocli.CommandLine.Option;
 public final class NewChapterOption {
     @Option(
             names = "--new-chapter",
-            description = "Resume even if a different CPU, thread count or build changes the numerical results. The run"
-                    + " then starts a new chapter (a range of steps with the same numerics) at its newest"
-                    + " checkpoint. A DPO or GRPO run of 0.1.0-SNAPSHOT moves to a faster arithmetic."
-                    + " Has no effect if nothing differs.")
+            description = "Resume even if another CPU, thread count or build changes the numerical results. If one"
+                    + " does, a new chapter of the run starts at its newest checkpoint. A DPO or GRPO run of"
+                    + " 0.1.0-SNAPSHOT moves to a faster arithmetic.")
     private boolean requested;
 
     public boolean requested() {

@@ -43,8 +43,11 @@ import picocli.CommandLine.TypeConversionException;
 /** {@code steel plan}: estimates the resources that a recipe needs, without running it. */
 @Command(
         name = "plan",
-        description = "Estimate the parameters, memory, disk space and time of a training recipe. Exits with code 2"
-                + " if files that it names are missing, and with 1 if it does not fit this machine.",
+        description = {
+            "Estimate the parameters, memory, disk space and time of a training recipe.",
+            "Exits with code 2 if files that the recipe names are missing, and with 1 if it does not fit"
+                    + " this machine."
+        },
         mixinStandardHelpOptions = true)
 public final class PlanCommand implements Callable<Integer> {
     @Spec

@@ -29,8 +29,8 @@ public final class RecipeOptions {
     @Option(
             names = "--set",
             paramLabel = "a.b=c",
-            description = "Override a recipe key, such as the batch size (train.global_batch=64) or learning rate"
-                    + " (train.optimizer.lr=3e-4); may be repeated.")
+            description = "Override a recipe key, such as train.global_batch=64 or train.optimizer.lr=3e-4; may be"
+                    + " repeated.")
     private List<String> overrideArguments = new ArrayList<>();
 
     public Path file() {

@@ -40,10 +40,12 @@ import picocli.CommandLine.Spec;
 /** {@code steel compare}: shows how training runs differ. */
 @Command(
         name = "compare",
-        description =
-                "Compare training runs: their curves in one chart, the recipe keys that differ, their ranking, and"
-                        + " the mean over seeds. For folders, also the first step at which their ledgers differ."
-                        + " Failed and doubtful runs come last, and stay out of the means.",
+        description = {
+            "Compare the curves, recipes and results of training runs.",
+            "Shows the curves in one chart, the recipe keys that differ, the ranking, and the mean over"
+                    + " seeds. For folders, it also shows the first step at which their ledgers differ. Failed and"
+                    + " doubtful runs come last, and stay out of the means."
+        },
         mixinStandardHelpOptions = true)
 public final class CompareCommand implements Callable<Integer> {
 

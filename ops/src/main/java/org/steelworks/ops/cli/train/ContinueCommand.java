@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "continue",
-        description = "Train a finished run for more steps. It continues from its last step, in the same folder.",
+        description = "Train a finished run for more steps, from its last step and in the same folder.",
         mixinStandardHelpOptions = true)
 public final class ContinueCommand implements Callable<Integer> {
     private static final String STEPS_PATTERN = "\\+[1-9][0-9]{0,17}";

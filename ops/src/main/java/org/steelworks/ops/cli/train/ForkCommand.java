@@ -47,8 +47,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "fork",
         description = {
-            "Continue a run from any of its steps as a new run, with its optimizer state and data position.",
-            "The fork keeps the steps up to STEP and trains from STEP + 1. It may change " + ForkKeyRule.ALLOWED
+            "Continue a run from any of its steps as a new run.",
+            "The fork keeps the steps up to STEP, with the optimizer state and the data position, and"
+                    + " trains from STEP + 1. It may change " + ForkKeyRule.ALLOWED
                     + ". The parent is not changed, and may still be training."
         },
         mixinStandardHelpOptions = true)

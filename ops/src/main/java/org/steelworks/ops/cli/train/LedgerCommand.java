@@ -22,8 +22,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel ledger}: recomputes a run's steps and compares them with its ledger. */
 @Command(
         name = "ledger",
-        description = "Check that a run is reproducible: recompute its steps and compare them with its ledger (the"
-                + " per-step record).",
+        description = "Recompute a run's steps, and compare them with its ledger (the per-step record).",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "(verify)")
 public final class LedgerCommand implements Runnable {

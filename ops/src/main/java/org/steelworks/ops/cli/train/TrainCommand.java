@@ -23,8 +23,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel train}: runs a recipe on an embedded cluster on this machine. */
 @Command(
         name = "train",
-        description = "Pretrain or fine-tune (SFT, DPO, GRPO) a model from a recipe on this machine, with N worker"
-                + " processes.",
+        description = "Pretrain or fine-tune (SFT, DPO, GRPO) a model from a recipe on this machine.",
         mixinStandardHelpOptions = true)
 public final class TrainCommand implements Callable<Integer> {
     @Spec
