@@ -2,6 +2,7 @@ package org.steelworks.core.run;
 
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
+import java.util.OptionalDouble;
 import java.util.function.LongPredicate;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.digest.Digest128;
@@ -54,14 +55,15 @@ public record RunAssignment(
      * Returns a copy that halts at the point's next round. The workers' setup is the same in every round.
      *
      * @param contender null unless the job is in a sweep with halving
+     * @param recorded see {@link RunPlanSettings#recordedHaltValidation}
      */
-    public RunAssignment asContender(Contender contender) {
+    public RunAssignment asContender(Contender contender, OptionalDouble recorded) {
         if (contender == null) {
             return this;
         }
         List<Long> steps = contender.point().schedule().steps(plan.lastStep());
         return with().setup(setup.withRoundSteps(steps))
-                .plan(plan.withRounds(steps, contender.haltStep(plan.lastStep())))
+                .plan(plan.withRounds(steps, contender.haltStep(plan.lastStep()), recorded))
                 .build();
     }
 

@@ -11,6 +11,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -235,7 +236,7 @@ public final class SimJob {
                         world.sharedDevice.excludesFaulty,
                         request.repair() ? RunAssignment.Purpose.REPAIR : RunAssignment.Purpose.TRAIN,
                         request.lastGeneration())
-                .asContender(request.contender());
+                .asContender(request.contender(), OptionalDouble.empty());
     }
 
     /** Takes another undisturbed run for the generations after the newest one. */

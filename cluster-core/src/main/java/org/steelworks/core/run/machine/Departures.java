@@ -171,14 +171,23 @@ public final class Departures {
             run.verdicts.rollBack(run.rollbacks.deferred(), nowNs);
             return;
         }
-        Double validation = run.lastStepReports.meanValidationLoss();
-        if (validation == null) {
+        OptionalDouble validation = score(step);
+        if (validation.isEmpty()) {
             fail(ReasonCode.HALVING_UNSCORED.of(run.settings.haltStep(), step));
             return;
         }
-        haltValidation = OptionalDouble.of(validation);
+        haltValidation = validation;
         close(Type.ENDED, step, ReasonCode.HALVING_HALT.of());
         run.port.ended(step, false);
+    }
+
+    /** A run is beyond its halt if the job journal has gone back to before the verdict that kept it. */
+    private OptionalDouble score(long step) {
+        if (step > run.settings.haltStep()) {
+            return run.settings.recordedHaltValidation();
+        }
+        Double validation = run.lastStepReports.meanValidationLoss();
+        return validation == null ? OptionalDouble.empty() : OptionalDouble.of(validation);
     }
 
     /** The validation loss or reward of a run that has halted for its sweep. It may be NaN. Empty for any other run. */

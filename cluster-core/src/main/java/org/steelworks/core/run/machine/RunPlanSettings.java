@@ -3,6 +3,7 @@ package org.steelworks.core.run.machine;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Arrays;
 import java.util.List;
+import java.util.OptionalDouble;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import org.steelworks.core.bucket.UpdateUnits;
@@ -26,6 +27,7 @@ import org.steelworks.core.model.IdleAdvice;
  * @param digestFold combines bucket digests in bucket order
  * @param idleAdvice null for a run on CPUs
  * @param haltStep the step after which the run ends for a round of its sweep, or else {@code lastStep}
+ * @param recordedHaltValidation the validation of {@code haltStep} that the run's folder had at the start
  */
 @RecordBuilder
 public record RunPlanSettings(
@@ -43,7 +45,8 @@ public record RunPlanSettings(
         Function<Digest128[], Digest128> digestFold,
         AuditSettings audit,
         IdleAdvice idleAdvice,
-        long haltStep)
+        long haltStep,
+        OptionalDouble recordedHaltValidation)
         implements RunPlanSettingsBuilder.With {
     /**
      * The steps between weight digests. It is the same for all runs, so that a ledger does not depend on what wrote it.
@@ -81,17 +84,20 @@ public record RunPlanSettings(
                 digestFold,
                 audit,
                 idleAdvice,
-                lastStep);
+                lastStep,
+                OptionalDouble.empty());
     }
 
-    /** Whether a run that has reached this step must halt before its last one. */
+    /** Whether a run that has reached this step must halt for a round, even if that round was long before. */
     boolean haltsAt(long step) {
-        return step >= haltStep && step < lastStep;
+        return step >= haltStep && haltStep < lastStep;
     }
 
     /** @param roundSteps see {@code RunSetup} */
-    public RunPlanSettings withRounds(List<Long> roundSteps, long nextHaltStep) {
-        return withSnapshotDue(snapshotDue.or(roundSteps::contains)).withHaltStep(nextHaltStep);
+    public RunPlanSettings withRounds(List<Long> roundSteps, long nextHaltStep, OptionalDouble recorded) {
+        return withSnapshotDue(snapshotDue.or(roundSteps::contains))
+                .withHaltStep(nextHaltStep)
+                .withRecordedHaltValidation(recorded);
     }
 
     /** Size of the weights and the two moments, all in fp32. */

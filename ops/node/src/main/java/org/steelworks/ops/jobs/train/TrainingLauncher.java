@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalDouble;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -53,6 +54,7 @@ import org.steelworks.ops.jobs.eval.DpoReferenceJob;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.JobTasks;
 import org.steelworks.ops.platform.machine.GpuReadings;
+import org.steelworks.ops.run.curves.MetricsTail;
 import org.steelworks.ops.run.curves.RunSinks;
 import org.steelworks.ops.run.curves.StepListener;
 import org.steelworks.ops.run.data.AddedShards;
@@ -99,7 +101,11 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private record FeederReport(RunFeeder.Report report) implements Message {}
 
     private record Opened(
-            IdentifyRun.Identity identity, RunDataState dataState, List<ReplayStage> replay, Throwable failure)
+            IdentifyRun.Identity identity,
+            RunDataState dataState,
+            List<ReplayStage> replay,
+            OptionalDouble haltValidation,
+            Throwable failure)
             implements Message {}
 
     private record ShardsValidated(Addition addition, Throwable failure) implements Message {}
@@ -515,7 +521,10 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                                         identity.spec(), request.dir(), storedRecord, listing, identity.digests()))
                         .thenCompose(data -> withReplay(identity, data)));
         getContext()
-                .pipeToSelf(opened, (result, error) -> error == null ? result : new Opened(null, null, null, error));
+                .pipeToSelf(
+                        opened,
+                        (result, error) ->
+                                error == null ? result : new Opened(null, null, null, OptionalDouble.empty(), error));
     }
 
     /** May be called on any thread. */
@@ -525,7 +534,17 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         return Futures.supply(blockingExecutor, plan::isNeeded)
                 .thenCompose(needed ->
                         needed ? tasks.start(plan) : CompletableFuture.completedFuture(List.<ReplayStage>of()))
-                .thenApply(replay -> new Opened(identity, data, replay, null));
+                .thenCombine(
+                        Futures.supply(blockingExecutor, () -> recordedHaltValidation(identity.spec())),
+                        (replay, validation) -> new Opened(identity, data, replay, validation, null));
+    }
+
+    private OptionalDouble recordedHaltValidation(RunSpec.Training run) throws IOException {
+        return request.contender() == null || !request.contender().competes()
+                ? OptionalDouble.empty()
+                : MetricsTail.validationOf(
+                        request.dir().resolve("metrics.jsonl"),
+                        request.contender().haltStep(run.train().steps()));
     }
 
     private Behavior<Message> onFeedFailed(String reason) {
@@ -577,7 +596,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         RunFolder folder =
                 dataState.folder(run, request.dir(), opened.identity().recipe(), request.fence());
         RunAssignment assignment = assignment(spec, folder, dataState.validationSamples())
-                .asContender(request.contender())
+                .asContender(request.contender(), opened.haltValidation())
                 .withNewChapter(newChapter)
                 .withExcludesFaulty(excludesFaulty)
                 .withPurpose(request.repair() ? RunAssignment.Purpose.REPAIR : RunAssignment.Purpose.TRAIN);

@@ -8,9 +8,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalDouble;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Disk;
@@ -172,6 +176,27 @@ public final class MetricsTail {
     /** Skips most lines up to a step, whatever their chapter. */
     public void skipTowards(long step) throws IOException {
         skipMost(line -> line.step() <= step);
+    }
+
+    /** Returns a step's validation loss or reward, which may be NaN. Empty if the file has none. */
+    public static OptionalDouble validationOf(Path path, long step) throws IOException {
+        MetricsTail tail = new MetricsTail(path);
+        tail.skipTowards(step - 1);
+        List<StepMetrics> found = new ArrayList<>();
+        tail.read(found::clear, line -> {
+            // A line supersedes the earlier lines of its step and of later steps.
+            if (line.step() <= step) {
+                found.clear();
+            }
+            if (line.step() == step) {
+                found.add(line);
+            }
+        });
+        return found.stream()
+                .flatMapToDouble(line -> Stream.of(StepMetricsJson.VALIDATION_LOSS, StepMetricsJson.VALIDATION_REWARD)
+                        .filter(line::has)
+                        .mapToDouble(line::value))
+                .findFirst();
     }
 
     /** Skips most of the leading steps that are {@code done}. Searches from the end, so only the other steps cost time. */
