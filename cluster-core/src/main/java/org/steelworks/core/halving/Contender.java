@@ -2,6 +2,7 @@ package org.steelworks.core.halving;
 
 import java.util.List;
 import java.util.stream.Stream;
+import org.steelworks.core.device.Trust;
 
 /**
  * How far a point has come in its sweep. Journals store it, so fields may only be added.
@@ -62,6 +63,16 @@ public record Contender(SweepPoint point, Status status, int round, List<Double>
                         Status.WAITING,
                         round,
                         Stream.concat(costs.stream(), Stream.of(cost)).toList());
+    }
+
+    /** Whether a faulty device has computed steps that the point's next run repeats. A dispute may never end. */
+    public static boolean voidsScore(Trust trust) {
+        return trust.isRepairable() && !trust.devices().isEmpty();
+    }
+
+    /** A point that waits must reach its round again. */
+    public Contender unscored() {
+        return waits() ? new Contender(point, Status.TRAINING, round, costs.subList(0, round)) : this;
     }
 
     public Contender judged(boolean kept) {

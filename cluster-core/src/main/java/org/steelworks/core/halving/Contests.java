@@ -14,7 +14,7 @@ public final class Contests {
     /**
      * A submitted point. Journals store it for a deleted job, so that the sweep does not wait for its submission.
      *
-     * @param order the job's submission number
+     * @param order the job's submission number, or for a deleted job the newest one at its deletion
      */
     public record Entry(String group, long order, SweepPoint point) {
         private Key key() {
@@ -35,8 +35,10 @@ public final class Contests {
         return entry == null ? null : contest(entry).jobs().get(job);
     }
 
-    public @Nullable Entry entry(JobId job) {
-        return entries.get(job);
+    /** Returns what must remain of a job that is deleted now, or null if it is in no such sweep. */
+    public @Nullable Entry remains(JobId job, long newestOrder) {
+        Entry entry = entries.get(job);
+        return entry == null ? null : new Entry(entry.group(), newestOrder, entry.point());
     }
 
     /** The points of a sweep that have a job. */

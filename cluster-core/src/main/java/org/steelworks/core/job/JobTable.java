@@ -298,7 +298,7 @@ final class JobTable {
                                     schedulerName,
                                     deleted.kept(),
                                     // A withdrawn submission is repeated, so its sweep must wait for it.
-                                    job.state().ended() ? contests.entry(job.id()) : null)));
+                                    job.state().ended() ? contests.remains(job.id(), mark.lastOrder()) : null)));
         } else if (event instanceof JobEvent.Launched launched) {
             replace(launched.job(), job -> job.launched(launched.attempt(), launched.workers(), launched.atMs()));
         } else if (event instanceof JobEvent.StartsCounted counted) {
@@ -567,7 +567,12 @@ final class JobTable {
         } else if (event instanceof JobEvent.KindFound found) {
             ownKinds.put(new JobId(found.job()), found.kind());
         } else if (event instanceof JobEvent.Assessed assessed && find(new JobId(assessed.job())) != null) {
-            trust.put(new JobId(assessed.job()), assessed.trust());
+            JobId id = new JobId(assessed.job());
+            // Only a new doubt counts, so that a point that cannot be repaired does not start for ever.
+            if (Contender.voidsScore(assessed.trust()) && !Contender.voidsScore(trust(id))) {
+                contests.change(id, Contender::unscored);
+            }
+            trust.put(id, assessed.trust());
         } else if (event instanceof JobEvent.Resumed resumed) {
             Optional.ofNullable(find(new JobId(resumed.job())))
                     .filter(job -> job.state() == JobState.SUCCEEDED)

@@ -6,11 +6,13 @@ import static org.steelworks.core.job.TestJob.FENCE;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.halving.Contender;
 import org.steelworks.core.halving.HalvingRule;
 import org.steelworks.core.halving.SweepPoint;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.json.Mappers;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
 /** Tests what the events of a job do to its place in a sweep with halving. */
@@ -27,7 +29,10 @@ class HalvingTableTest {
     }
 
     private String reachRound(int index, double loss) {
-        String id = submit(index);
+        return halt(submit(index), loss);
+    }
+
+    private String halt(String id, double loss) {
         table.apply(new JobEvent.Launched(FENCE, 1, id, 1, 1));
         table.apply(new JobEvent.Paused(FENCE, 2, id, 25, ReasonCode.HALVING_ROUND.of(1, 1)));
         table.apply(new JobEvent.Scored(FENCE, 2, id, loss));
@@ -74,6 +79,53 @@ class HalvingTableTest {
         assertThat(table.contests().decide().verdicts()).isEmpty();
         reachRound(2, 3);
         assertThat(table.contests().decide().verdicts()).hasSize(3);
+    }
+
+    @Test
+    void shouldNotWaitForAPointThatIsDeletedAfterAnEarlierOneWasSubmittedAgain() {
+        String first = submit(0);
+        reachRound(1, 2);
+        String last = submit(2);
+        stopAndDelete(first);
+        reachRound(0, 1);
+        stopAndDelete(last);
+        assertThat(table.contests().decide().verdicts()).hasSize(2);
+    }
+
+    @Test
+    void shouldScoreAWaitingPointAgainOnceAFindingDoubtsItsSteps() {
+        String doubted = reachRound(0, 9);
+        String disputed = reachRound(1, 2);
+        Trust finding = new Trust(Trust.State.DOUBTFUL, Reason.plain("wrong"), 3, false, List.of("gpu"));
+        table.apply(new JobEvent.Assessed(FENCE, 3, doubted, finding));
+        table.apply(new JobEvent.Assessed(
+                FENCE, 3, disputed, new Trust(Trust.State.DOUBTFUL, Reason.plain("disputed"), 3, false, List.of())));
+        reachRound(2, 3);
+        assertThat(table.contests().decide().verdicts()).isEmpty();
+        assertThat(table.contests().decide().waits()).hasSize(2).doesNotContainKey(new JobId(doubted));
+
+        // A doubt that its run could not lift must not start the point for ever.
+        halt(doubted, 1);
+        table.apply(new JobEvent.Assessed(FENCE, 4, doubted, finding));
+        assertThat(table.contests().decide().verdicts().get(new JobId(doubted)).kept())
+                .isTrue();
+    }
+
+    @Test
+    void shouldNotCountTheWaitAsRunningTimeNorWaitForAPointWhoseTimeRanOut() {
+        String waiting = submit(0);
+        String late = submit(1);
+        List.of(waiting, late).forEach(id -> table.apply(new JobEvent.TimeLimited(FENCE, 0, id, 1)));
+        halt(waiting, 2);
+        reachRound(2, 3);
+        table.apply(new JobEvent.Launched(FENCE, 2, late, 1, 1));
+        assertThat(table.contests().decide().verdicts()).isEmpty();
+
+        table.apply(new JobEvent.TimeRanOut(FENCE, 1002, late, ReasonCode.TIME_LIMIT.of("1s", late)));
+        assertThat(status(late)).isEqualTo(Contender.Status.LEFT);
+        assertThat(table.contests().decide().verdicts().get(new JobId(waiting)).reason())
+                .hasToString("kept in round 1 of 1: its setting ranked 1 of 2, and the sweep kept 1");
+        assertThat(table.time(new JobId(waiting)).at(1002).usedMs()).isEqualTo(1);
     }
 
     @Test

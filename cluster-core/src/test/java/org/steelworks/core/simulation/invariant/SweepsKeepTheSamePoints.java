@@ -26,9 +26,13 @@ final class SweepsKeepTheSamePoints implements Invariant {
         private long pausedAt;
         private boolean out;
         private boolean failed;
+        private boolean doubted;
+
+        /** Whether a finding has voided the score of this round. */
+        private boolean voided;
 
         private boolean waits() {
-            return !out && scores.containsKey(round);
+            return !out && !voided && scores.containsKey(round);
         }
     }
 
@@ -62,10 +66,17 @@ final class SweepsKeepTheSamePoints implements Invariant {
         } else if (event instanceof JobEvent.Scored scored) {
             checkScore(world.job(event.job()), point, scored.cost());
             point.scores.put(point.round, scored.cost());
+            point.voided = false;
+        } else if (event instanceof JobEvent.Assessed assessed) {
+            boolean doubted = assessed.trust().isRepairable()
+                    && !assessed.trust().devices().isEmpty();
+            point.voided |= doubted && !point.doubted && point.waits();
+            point.doubted = doubted;
         } else if (event instanceof JobEvent.Judged judged) {
             point.round = round(judged.cause()) + (judged.kept() ? 1 : 0);
             point.verdicts.put(round(judged.cause()), judged.kept());
             point.out = !judged.kept();
+            point.voided = false;
         } else if (event instanceof JobEvent.Launched) {
             require(wentBack || !point.waits(), () -> event.job() + " starts before its verdict");
         } else if (event instanceof JobEvent.Failed) {
@@ -107,6 +118,9 @@ final class SweepsKeepTheSamePoints implements Invariant {
             require(
                     point.out || point.round > round || point.scores.containsKey(round),
                     () -> judged.job() + " is judged before " + job.id + " has a score");
+            require(
+                    point.out || !point.voided || point.round > round || wentBack,
+                    () -> judged.job() + " is judged by a doubtful score of " + job.id);
             boolean failedHere = point.failed && point.round == round && job.world.user.mayExist(job);
             if (failedHere || (point.scores.containsKey(round) && (!point.out || point.verdicts.containsKey(round)))) {
                 scores.computeIfAbsent(job.point.setting(), key -> new ArrayList<>())
