@@ -27,8 +27,16 @@ public record CliRun(int exitCode, String out, String err) {
     }
 
     public static CliRun withInput(byte[] input, Object... arguments) {
+        return run(input, new StringWriter(), arguments);
+    }
+
+    /** Another thread may read {@code err} while the command runs. */
+    public static CliRun watched(StringWriter err, Object... arguments) {
+        return run(new byte[0], err, arguments);
+    }
+
+    private static CliRun run(byte[] input, StringWriter err, Object... arguments) {
         StringWriter out = new StringWriter();
-        StringWriter err = new StringWriter();
         Streams streams =
                 new Streams(new ByteArrayInputStream(input), new PrintWriter(out), new PrintWriter(err, true), false);
         int exitCode = SteelMain.execute(

@@ -13,9 +13,12 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.commons.csv.CSVFormat;
+import org.steelworks.core.halving.HalvingRule;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.curves.StepMetricsJson;
+import org.steelworks.ops.run.files.ReasonJson;
+import org.steelworks.ops.run.history.Ranking;
 import org.steelworks.ops.run.history.RecipeColumns;
 import org.steelworks.ops.run.trust.TrustJson;
 
@@ -47,6 +50,10 @@ final class JobSheet {
         boolean isUnranked() {
             return "failed".equals(cell("state")) || TrustJson.read(job).isDoubtful();
         }
+
+        int lastRound() {
+            return Ranking.lastRoundOf(HalvingRule.droppedIn(ReasonJson.read(job)));
+        }
     }
 
     private final List<Row> rows = new ArrayList<>();
@@ -73,7 +80,9 @@ final class JobSheet {
         boolean descending = METRICS.contains(column) && MetricNames.higherIsBetter(column);
         rows.sort(Comparator.comparing(row -> row.cell(column), RecipeColumns.order(descending != reverse)));
         if (METRICS.contains(column)) {
-            rows.sort(Comparator.comparing(Row::isUnranked));
+            rows.sort(Comparator.comparing(Row::isUnranked)
+                    .thenComparing(row -> row.cell(column) == null)
+                    .thenComparing(Row::lastRound, Comparator.reverseOrder()));
         }
     }
 

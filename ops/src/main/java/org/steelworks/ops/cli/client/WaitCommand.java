@@ -75,7 +75,12 @@ public final class WaitCommand implements Callable<Integer> {
         int exitCode = 0;
         for (String id : ids) {
             JsonNode job = outage.call(() -> client.job(id));
+            boolean warned = false;
             while (!LogFollower.hasEnded(job)) {
+                if (!warned && lacksPoints(job)) {
+                    warned = true;
+                    err.println("Job " + id + " waits: " + ClusterTable.text(job, "reason"));
+                }
                 TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
                 job = outage.call(() -> client.job(id));
             }
@@ -89,5 +94,10 @@ public final class WaitCommand implements Callable<Integer> {
             exitCode = state.equals("succeeded") || dropped ? exitCode : CommandFailure.FAILED;
         }
         return exitCode;
+    }
+
+    /** Such a sweep does not continue until its user acts. */
+    private static boolean lacksPoints(JsonNode job) {
+        return ReasonJson.read(job).details().stream().anyMatch(detail -> detail.is(ReasonCode.HALVING_INCOMPLETE));
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.io.StringWriter;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -11,8 +12,10 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalDouble;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -149,10 +152,56 @@ class HalvingCommandsTest {
                         send(HttpRequest.newBuilder(), "/ui/runs/pretrain-0001/group"))
                 .containsSubsequence(
                         "href=\"/ui/runs/pretrain-0003\"", "href=\"/ui/runs/pretrain-0005\"", "round 1, step 5"));
+        assertThat(steel(0, "jobs", "--group", "g", "--sort", "validation_loss", "--csv")
+                        .out())
+                .containsSubsequence("pretrain-0003", "pretrain-0004", "pretrain-0001", "pretrain-0002");
 
         steel(0, "resume", "pretrain-0001");
         assertThat(train(0.1)).isEqualTo("pretrain-0001");
         assertThat(steel(0, "wait", "pretrain-0001").err()).contains("succeeded");
+    }
+
+    @Test
+    void shouldTakeOutAPointThatUsesUpItsTimeLimit() throws Exception {
+        server.scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 1)));
+        Object[] command = {
+            "submit", recipe, "--set", VALIDATION, "--name", "g", "--sweep", RATES, "--halving", 3, "--time-limit", "1s"
+        };
+        List<String> ids = steel(0, command).out().lines().toList();
+        for (String id : ids) {
+            RunRequest run = server.nextRun();
+            Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> server.jobState(run.job())
+                    .equals("STOPPING"));
+            // The run reaches its round before it learns of the stop.
+            run.replyTo().tell(new RunUpdate.Stopped(5, OptionalDouble.of(1)));
+            assertThat(steel(1, "wait", id).err()).contains("the time limit of 1s is used up");
+        }
+
+        steel(0, "resume", ids.get(1), "--time-limit", "1h");
+        assertThat(train(0.5)).isEqualTo(ids.get(1));
+        assertThat(steel(0, "wait", ids.get(1)).err()).contains("succeeded");
+    }
+
+    @Test
+    void shouldSayWhileWaitingThatASweepWasNotFullySubmitted() throws Exception {
+        Files.writeString(
+                recipe, Files.readString(recipe).replace("  order:", "  validation: [{path: shards}]\n  order:"));
+        post("{\"sweep\":\"s\",\"factor\":2,\"index\":0,\"points\":2,\"setting\":0,\"settings\":2}");
+        server.scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 1)));
+        String id = train(1);
+
+        StringWriter err = new StringWriter();
+        FutureTask<CliRun> wait = new FutureTask<>(() ->
+                CliRun.watched(err, "wait", id, "--cluster", server.url(), "--token-file", server.tokens.tokenFile()));
+        new Thread(wait).start();
+        try {
+            Awaitility.await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(err.toString())
+                    .contains("the sweep lacks 1 point: repeat its steel submit with --key s"));
+        } finally {
+            steel(0, "stop", id);
+        }
+        assertThat(wait.get().exitCode()).isEqualTo(1);
+        assertThat(err.toString()).containsOnlyOnce("the sweep lacks");
     }
 
     @Test

@@ -69,7 +69,12 @@ public record Ranking(
     }
 
     private int lastRound(int run) {
-        return Objects.requireNonNullElse(droppedIn.get(run), Integer.MAX_VALUE);
+        return lastRoundOf(droppedIn.get(run));
+    }
+
+    /** @param dropRound null for a run that was not dropped, which outlasts every round */
+    public static int lastRoundOf(Integer dropRound) {
+        return Objects.requireNonNullElse(dropRound, Integer.MAX_VALUE);
     }
 
     private double cost(double value) {
