@@ -8,16 +8,23 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.job.PostgresServer;
 import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.ClusterCli;
+import org.steelworks.ops.cli.FreePort;
 import org.steelworks.ops.cli.NodeProcesses;
 import org.steelworks.ops.cli.TinyRun;
 import org.steelworks.ops.cli.TrainedRun;
+import org.steelworks.ops.testkit.TinyModel;
 
-/** Runs one sweep with halving twice. The short forms are {@code SweepSimulationTest} and {@code HalvingCommandsTest}. */
+/** Halves sweeps on real workers. The short forms are {@code SweepSimulationTest} and {@code HalvingCommandsTest}. */
+@Tag("needs-postgresql")
 @Tag("long")
 @Timeout(1500)
 class HalvingSystemTest {
@@ -28,7 +35,7 @@ class HalvingSystemTest {
     Path dir;
 
     @Test
-    void shouldKeepTheSamePointsOnOneWorkerAndOnThreeWithKillsAndATakeover() throws Exception {
+    void shouldKeepTheSamePointsOnOneWorkerAndOnThreeWithKillsAndAFailover() throws Exception {
         Path recipe = TinyRun.write(dir, STEPS);
         TinyRun.writeExtraShards(dir, "held-out", 7);
         // No round is at a step that the recipe validates or saves.
@@ -38,27 +45,52 @@ class HalvingSystemTest {
                         .replace("  order:", "  validation: [{path: held-out}]\n  order:")
                         .replace("  seed:", "  validate_every: 200\n  seed:")
                         .replace("max: 1", "max: 2"));
-        try (NodeProcesses nodes = new NodeProcesses(dir.resolve("nodes"))) {
-            nodes.start(NodeProcesses.CONTROL, "control, data");
-            nodes.awaitOk("status");
-            nodes.start("a", "gpu", "worker.slots = 1");
+        // The node with the lowest port founds the cluster, and so leads it.
+        TreeSet<Integer> ports = new TreeSet<>();
+        while (ports.size() < 3) {
+            ports.add(FreePort.find());
+        }
+        List<Integer> links = List.copyOf(ports);
+        try (PostgresServer database = PostgresServer.start();
+                NodeProcesses nodes = new NodeProcesses(dir.resolve("nodes"))) {
+            String shared =
+                    """
+                    cluster { control-nodes = 3, seed-nodes = %s }
+                    jobs { dir = "%s", database { kind = postgresql, url = "%s", user = steel } }
+                    """
+                            .formatted(
+                                    links.stream()
+                                            .map(port -> "\"127.0.0.1:" + port + "\"")
+                                            .toList(),
+                                    dir.resolve("jobs"),
+                                    database.url());
+            nodes.start("first", "control, data", shared, "node.port = " + links.get(0), "http.port = 0");
+            nodes.start(
+                    NodeProcesses.CONTROL,
+                    "control, data, gpu",
+                    shared,
+                    "node.port = " + links.get(1),
+                    "worker.slots = 1");
             nodes.awaitWorkers("idle");
             List<String> calm = sweep(nodes, recipe, "calm");
             nodes.ok("wait", "--group", "calm");
             List<String> expected = outcomes(nodes, calm);
-            // The rates are far apart and all too low to diverge, so a higher one learns faster.
-            assertThat(expected.get(0)).startsWith("stopped 30 dropped in round 1 of 2");
-            assertThat(expected.get(1)).startsWith("succeeded 270");
-            assertThat(expected.get(2)).startsWith("stopped 90 dropped in round 2 of 2");
+            assertRoundsAt(expected, 30, 90, STEPS);
 
-            nodes.start("b", "gpu", "worker.slots = 2");
+            nodes.start(
+                    "third",
+                    "control, gpu",
+                    shared,
+                    "node.port = " + links.get(2),
+                    "http.port = 0",
+                    "worker.slots = 2");
             nodes.awaitWorkers("idle", "idle", "idle");
+            assertThat(leader(nodes)).isEqualTo("first");
             List<String> shaken = sweep(nodes, recipe, "shaken");
             killWorkerOf(nodes, shaken.get(2));
             run("shaken", 2).awaitStep(31);
-            nodes.kill(NodeProcesses.CONTROL);
-            nodes.start(NodeProcesses.CONTROL, "control, data");
-            nodes.awaitOk("status");
+            nodes.kill("first");
+            await("a failover").atMost(DEADLINE).until(() -> leader(nodes), NodeProcesses.CONTROL::equals);
             killWorkerOf(nodes, shaken.get(1));
             nodes.ok("wait", "--group", "shaken");
             assertThat(outcomes(nodes, shaken)).isEqualTo(expected);
@@ -77,6 +109,58 @@ class HalvingSystemTest {
             nodes.ok("wait", id, shaken.get(2));
             run("shaken", 3).assertSameAs(whole, STEPS);
         }
+    }
+
+    /** Two epochs of the 32 rows that are not held out take 32 steps. The rounds follow a ninth and a third of them. */
+    @Test
+    void shouldHalveAnSftSweepAndDecideTheSameAfterItsJournalWentBack() throws Exception {
+        TinyModel.write(dir.resolve("model"));
+        Files.write(
+                dir.resolve("train.jsonl"),
+                IntStream.range(0, 40)
+                        .mapToObj(i -> "{\"prompt\": \"row %d?\", \"completion\": \"low low\"}".formatted(i))
+                        .toList());
+        Path recipe = Files.writeString(
+                dir.resolve("sft.yaml"),
+                """
+                kind: sft
+                model: {init: ./model}
+                lora: {rank: 4}
+                data: {train: [{path: train.jsonl}], validation: {share: 0.2}, sequence_length: 160}
+                train: {epochs: 2, global_batch: 2, micro_batch: 2, precision: fp32}
+                """);
+        Path node = dir.resolve("nodes").resolve(NodeProcesses.CONTROL);
+        try (NodeProcesses nodes = new NodeProcesses(dir.resolve("nodes"))) {
+            nodes.start(NodeProcesses.CONTROL, "control, data");
+            nodes.awaitOk("status");
+            List<String> ids = sweep(nodes, recipe, "sft");
+            nodes.kill(NodeProcesses.CONTROL);
+            ClusterCli.shell(dir, "cp -a '%s' earlier".formatted(node));
+
+            nodes.start(NodeProcesses.CONTROL, "control, data, gpu", "worker.slots = 1");
+            nodes.awaitOk("status");
+            nodes.ok("wait", "--group", "sft");
+            List<String> expected = outcomes(nodes, ids);
+            assertRoundsAt(expected, 3, 10, 32);
+
+            nodes.kill(NodeProcesses.CONTROL);
+            ClusterCli.shell(dir, "rm -r '%1$s' && mv earlier '%1$s'".formatted(node));
+            nodes.start(NodeProcesses.CONTROL, "control, data, gpu", "worker.slots = 1");
+            nodes.awaitOk("status");
+            nodes.ok("wait", "--group", "sft");
+            assertThat(outcomes(nodes, ids)).isEqualTo(expected);
+        }
+    }
+
+    /** The rates are far apart and all too low to diverge, so a higher one learns faster. */
+    private static void assertRoundsAt(List<String> outcomes, int first, int second, int steps) {
+        assertThat(outcomes.get(0)).startsWith("stopped " + first + " dropped in round 1 of 2");
+        assertThat(outcomes.get(1)).startsWith("succeeded " + steps);
+        assertThat(outcomes.get(2)).startsWith("stopped " + second + " dropped in round 2 of 2");
+    }
+
+    private static String leader(NodeProcesses nodes) {
+        return nodes.json("status", "--json").path("control").path("leader").asText();
     }
 
     private List<String> sweep(NodeProcesses nodes, Path recipe, String name) {
