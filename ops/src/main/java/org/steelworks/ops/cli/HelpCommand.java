@@ -2,7 +2,7 @@ package org.steelworks.ops.cli;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.steelworks.core.recipe.NearestName;
+import org.steelworks.core.recipe.type.NearestName;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;

@@ -7,6 +7,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.function.UnaryOperator;
+import org.steelworks.core.recipe.type.ScalarTypes;
+import org.steelworks.core.recipe.yaml.Origin;
 import org.steelworks.core.spec.Keyed;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
@@ -23,7 +25,7 @@ public final class AutoKeys {
     public static final String VALIDATION_RULE = "train.validation_rule";
 
     static final String KERNELS = "train.kernels";
-    static final String AUTO = "auto";
+    static final String AUTO = ScalarTypes.IntegerOrAuto.AUTO;
 
     private static final int QWEN_PADDING = 151_643;
     private static final Origin RUN_ORIGIN = new Origin(Origin.Kind.DERIVED, "from the run that is resumed");

@@ -10,6 +10,8 @@ import static org.steelworks.core.recipe.RecipeKeys.key;
 
 import java.util.Arrays;
 import java.util.List;
+import org.steelworks.core.recipe.type.ScalarTypes;
+import org.steelworks.core.recipe.type.SourceTypes;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ExamplesSpec.OverlengthPolicy;
 import org.steelworks.core.spec.FieldRole;

@@ -16,6 +16,7 @@ import org.steelworks.core.hub.HubModels;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.HubReference;
+import org.steelworks.core.recipe.type.PathTypes;
 import org.steelworks.core.spec.RunKind;
 
 /** Handles recipe keys whose values may name data sets on a hub. */

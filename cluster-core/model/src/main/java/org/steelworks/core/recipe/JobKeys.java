@@ -21,6 +21,9 @@ import static org.steelworks.core.recipe.RecipeKeys.key;
 
 import java.util.EnumSet;
 import java.util.List;
+import org.steelworks.core.recipe.type.ListTypes;
+import org.steelworks.core.recipe.type.PathTypes;
+import org.steelworks.core.recipe.type.ScalarTypes;
 import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.EvaluationSpec;
 import org.steelworks.core.spec.PrepareSpec;

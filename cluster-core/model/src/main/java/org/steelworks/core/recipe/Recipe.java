@@ -5,6 +5,7 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.steelworks.core.hub.HubReference;
+import org.steelworks.core.recipe.yaml.Origin;
 import org.steelworks.core.spec.EvaluationSpec;
 import org.steelworks.core.spec.PrepareSpec;
 import org.steelworks.core.spec.RunSpec;

@@ -1,6 +1,7 @@
 package org.steelworks.core.recipe;
 
 import java.util.Set;
+import org.steelworks.core.recipe.type.ValueType;
 import org.steelworks.core.spec.RunKind;
 
 /**

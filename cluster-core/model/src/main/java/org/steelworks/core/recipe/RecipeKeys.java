@@ -10,6 +10,11 @@ import java.util.List;
 import java.util.Set;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.recipe.RecipeKey.DefaultValue;
+import org.steelworks.core.recipe.type.ListTypes;
+import org.steelworks.core.recipe.type.NearestName;
+import org.steelworks.core.recipe.type.PathTypes;
+import org.steelworks.core.recipe.type.ScalarTypes;
+import org.steelworks.core.recipe.type.ValueType;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.RunKind;
 

@@ -16,7 +16,9 @@ import org.steelworks.core.hub.HubModels;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubReference;
 import org.steelworks.core.recipe.RecipeProblem.Code;
-import org.steelworks.core.recipe.YamlValue.Location;
+import org.steelworks.core.recipe.yaml.Origin;
+import org.steelworks.core.recipe.yaml.YamlValue;
+import org.steelworks.core.recipe.yaml.YamlValue.Location;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.core.spec.ClusterSpec;
@@ -435,7 +437,7 @@ public final class RecipeReader {
         if (text.length() > MAX_BYTES) {
             throw unreadable(Path.of(name), "it is larger than " + MAX_BYTES + " bytes", "Is it a recipe?");
         }
-        return YamlText.parse(text, line -> new Location(Origin.Kind.FILE, name, line));
+        return RecipeValues.parseYaml(text, line -> new Location(Origin.Kind.FILE, name, line));
     }
 
     /** @param inheritsModel whether the recipe starts from an earlier stage's model instead of the model that it names */

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
+import org.steelworks.core.recipe.type.ListTypes;
+import org.steelworks.core.recipe.type.ScalarTypes;
 
 /**
  * Generates the JSON Schema (draft 2020-12) of recipes for editors, from the key table that {@link RecipeReader} uses.

@@ -11,14 +11,19 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.IntFunction;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubModels;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.HubReference;
 import org.steelworks.core.recipe.RecipeProblem.Code;
-import org.steelworks.core.recipe.ValueType.InvalidValueException;
-import org.steelworks.core.recipe.YamlValue.Location;
+import org.steelworks.core.recipe.type.PathTypes;
+import org.steelworks.core.recipe.type.ValueType.InvalidValueException;
+import org.steelworks.core.recipe.yaml.Origin;
+import org.steelworks.core.recipe.yaml.YamlText;
+import org.steelworks.core.recipe.yaml.YamlValue;
+import org.steelworks.core.recipe.yaml.YamlValue.Location;
 import org.steelworks.core.spec.Keyed;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunKind;
@@ -86,7 +91,7 @@ final class RecipeValues {
 
     private void addOverride(String key, String text, Location location) {
         try {
-            YamlValue value = YamlText.parse(text.isBlank() ? "null" : text, line -> location);
+            YamlValue value = parseYaml(text.isBlank() ? "null" : text, line -> location);
             int dot = key.lastIndexOf('.');
             addField(dot < 0 ? "" : key.substring(0, dot), key.substring(dot + 1), location, value);
         } catch (RecipeException e) {
@@ -402,5 +407,14 @@ final class RecipeValues {
         return key.defaultValue().derived()
                 ? new Origin(Origin.Kind.DERIVED, (String) key.defaultValue().value())
                 : new Origin(Origin.Kind.BUILT_IN, "");
+    }
+
+    /** @throws RecipeException if the text is invalid or uses unsupported YAML features */
+    static YamlValue parseYaml(String text, IntFunction<Location> locations) {
+        return YamlText.parse(
+                text,
+                locations,
+                (line, message, hint) -> new RecipeException(List.of(new RecipeProblem(
+                        RecipeProblem.Code.SYNTAX, locations.apply(line).toString(), "", message, hint))));
     }
 }

@@ -3,6 +3,7 @@ package org.steelworks.core.recipe;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import org.steelworks.core.recipe.type.PathTypes;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.DataSpec;

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubReference;
+import org.steelworks.core.recipe.yaml.Origin;
 
 /**
  * One resolved key of a recipe.

@@ -3,6 +3,7 @@ package org.steelworks.core.recipe;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import org.steelworks.core.recipe.yaml.Origin;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.RunSpec;

@@ -5,6 +5,7 @@ import static org.steelworks.core.recipe.RecipeKey.DefaultValue.builtIn;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Locale;
+import org.steelworks.core.recipe.type.ScalarTypes;
 
 /** The keys that connect a run to an experiment tracker. No spec has them, so they enter no digest. */
 public final class TrackKeys {

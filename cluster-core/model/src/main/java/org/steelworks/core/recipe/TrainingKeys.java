@@ -23,6 +23,11 @@ import static org.steelworks.core.recipe.RecipeKeys.choice;
 import static org.steelworks.core.recipe.RecipeKeys.key;
 
 import java.util.List;
+import org.steelworks.core.recipe.type.ListTypes;
+import org.steelworks.core.recipe.type.ParameterGroupsType;
+import org.steelworks.core.recipe.type.PathTypes;
+import org.steelworks.core.recipe.type.ScalarTypes;
+import org.steelworks.core.recipe.type.SourceTypes;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.MuonSpec;
 import org.steelworks.core.spec.OptimizerName;

@@ -2,7 +2,7 @@ package org.steelworks.data.clean.recipe;
 
 import java.nio.file.Path;
 import java.util.List;
-import org.steelworks.core.recipe.NearestName;
+import org.steelworks.core.recipe.type.NearestName;
 import org.steelworks.data.clean.filter.LanguageIdScoreFilter;
 import org.steelworks.data.clean.filter.LanguageIdScoreFilter.Language;
 import org.steelworks.text.fasttext.FastTextClassifier;

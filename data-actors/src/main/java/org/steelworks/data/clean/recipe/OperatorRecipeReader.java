@@ -14,10 +14,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
-import org.steelworks.core.recipe.NearestName;
 import org.steelworks.core.recipe.RecipeResource;
-import org.steelworks.core.recipe.YamlText;
-import org.steelworks.core.recipe.YamlValue;
+import org.steelworks.core.recipe.type.NearestName;
+import org.steelworks.core.recipe.yaml.YamlText;
+import org.steelworks.core.recipe.yaml.YamlValue;
 import org.steelworks.data.clean.Operator;
 import org.steelworks.data.clean.OperatorRecipe;
 

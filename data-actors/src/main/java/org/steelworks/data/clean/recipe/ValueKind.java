@@ -1,7 +1,7 @@
 package org.steelworks.data.clean.recipe;
 
 import java.util.Locale;
-import org.steelworks.core.recipe.YamlValue;
+import org.steelworks.core.recipe.yaml.YamlValue;
 
 /** The kinds of values that recipe keys and operator parameters take. */
 public enum ValueKind {

@@ -20,7 +20,7 @@ import java.util.TreeSet;
 import org.steelworks.core.database.Database;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.node.NodeSettings;
-import org.steelworks.core.recipe.NearestName;
+import org.steelworks.core.recipe.type.NearestName;
 import org.steelworks.ops.admin.join.BindAddress;
 import org.steelworks.ops.admin.join.HostRule;
 import org.steelworks.ops.admin.join.LocalSettings;

@@ -1,10 +1,10 @@
-package org.steelworks.core.recipe;
+package org.steelworks.core.recipe.type;
 
-import static org.steelworks.core.recipe.ValueType.anyOf;
-import static org.steelworks.core.recipe.ValueType.items;
-import static org.steelworks.core.recipe.ValueType.quoted;
-import static org.steelworks.core.recipe.ValueType.scalar;
-import static org.steelworks.core.recipe.ValueType.schemaOfType;
+import static org.steelworks.core.recipe.type.ValueType.anyOf;
+import static org.steelworks.core.recipe.type.ValueType.items;
+import static org.steelworks.core.recipe.type.ValueType.quoted;
+import static org.steelworks.core.recipe.type.ValueType.scalar;
+import static org.steelworks.core.recipe.type.ValueType.schemaOfType;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
@@ -13,23 +13,25 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.steelworks.core.recipe.PathTypes.PathType;
-import org.steelworks.core.recipe.ScalarTypes.Choice;
-import org.steelworks.core.recipe.ScalarTypes.Decimal;
-import org.steelworks.core.recipe.ValueType.InvalidValueException;
+import org.steelworks.core.recipe.type.PathTypes.PathType;
+import org.steelworks.core.recipe.type.ScalarTypes.Choice;
+import org.steelworks.core.recipe.type.ScalarTypes.Decimal;
+import org.steelworks.core.recipe.type.ValueType.InvalidValueException;
+import org.steelworks.core.recipe.yaml.YamlValue;
 import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.core.spec.ExamplesSpec.LossScope;
 import org.steelworks.core.spec.ExamplesSpec.Source;
 import org.steelworks.core.spec.Keyed;
 
 /** Value types for recipe keys that list datasets with mixture weights. */
-final class SourceTypes {
+public final class SourceTypes {
     private SourceTypes() {}
 
     /** A list of distinct shard folders with their mixture weights. */
-    record Shards(boolean mayBeEmpty) implements ValueType {
+    public record Shards(boolean mayBeEmpty) implements ValueType {
         private static final Decimal WEIGHT = new Decimal(0, true, Double.POSITIVE_INFINITY);
         private static final double DEFAULT_WEIGHT = 1.0;
 
@@ -64,7 +66,7 @@ final class SourceTypes {
                             "has an element with the unknown key '" + field.getKey() + "'");
                 }
             }
-            YamlValue path = fields.get("path").value();
+            YamlValue path = Objects.requireNonNull(fields.get("path")).value();
             YamlValue.Field weight = fields.get("weight");
             return new ShardSource(
                     PathType.resolve(scalar(path), path.location(), folder),
@@ -95,7 +97,7 @@ final class SourceTypes {
     /**
      * A list of distinct example files or folders. A validation set may instead be a fraction of the training examples.
      */
-    record Examples(boolean forValidation) implements ValueType {
+    public record Examples(boolean forValidation) implements ValueType {
         private static final Decimal VALIDATION_FRACTION = new Decimal(0, true, 0.5);
         private static final Choice LEARN = new Choice(Keyed.keys(LossScope.class));
 
@@ -104,7 +106,8 @@ final class SourceTypes {
             if (forValidation
                     && value instanceof YamlValue.Mapping fields
                     && fields.fields().keySet().equals(Set.of("share"))) {
-                return VALIDATION_FRACTION.read(fields.fields().get("share").value(), folder);
+                return VALIDATION_FRACTION.read(
+                        Objects.requireNonNull(fields.fields().get("share")).value(), folder);
             }
             List<Source> sources = new ArrayList<>();
             Set<String> seenPaths = new HashSet<>();

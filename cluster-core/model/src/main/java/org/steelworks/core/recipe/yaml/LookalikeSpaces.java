@@ -1,4 +1,4 @@
-package org.steelworks.core.recipe;
+package org.steelworks.core.recipe.yaml;
 
 import java.util.Locale;
 import java.util.Optional;

@@ -1,19 +1,22 @@
-package org.steelworks.core.recipe;
+package org.steelworks.core.recipe.type;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
 import java.util.List;
-import org.steelworks.core.recipe.YamlValue.Location;
-import org.steelworks.core.recipe.YamlValue.Scalar;
+import org.jspecify.annotations.Nullable;
+import org.steelworks.core.recipe.yaml.YamlValue;
+import org.steelworks.core.recipe.yaml.YamlValue.Location;
+import org.steelworks.core.recipe.yaml.YamlValue.Scalar;
 
 /**
  * The type of a recipe key. It parses and writes values, and describes the allowed values in prose and as JSON Schema.
  */
-interface ValueType {
+public interface ValueType {
     JsonNodeFactory JSON = JsonNodeFactory.instance;
 
     /** Reads a value; relative paths are resolved against {@code folder}. */
+    @Nullable
     Object read(YamlValue value, Path folder) throws InvalidValueException;
 
     /** Completes the sentence "it must be …". */
@@ -30,12 +33,12 @@ interface ValueType {
     final class InvalidValueException extends Exception {
         private final transient Location location;
 
-        InvalidValueException(Location location, String message) {
+        public InvalidValueException(Location location, @Nullable String message) {
             super(message);
             this.location = location;
         }
 
-        Location location() {
+        public Location location() {
             return location;
         }
     }

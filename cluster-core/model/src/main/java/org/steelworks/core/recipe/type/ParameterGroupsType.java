@@ -1,19 +1,21 @@
-package org.steelworks.core.recipe;
+package org.steelworks.core.recipe.type;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.steelworks.core.recipe.yaml.YamlValue;
 import org.steelworks.core.spec.ParameterGroup;
 
 /** The value type of {@code train.optimizer.groups}. */
-record ParameterGroupsType() implements ValueType {
+public record ParameterGroupsType() implements ValueType {
     private static final String MATCH = "match";
     private static final String LR_SCALE = "lr_scale";
-    private static final ValueType PATTERNS = new ListTypes.Names();
-    private static final ValueType SCALE = new ScalarTypes.Decimal(0, false, Double.POSITIVE_INFINITY);
+    private static final ListTypes.Names PATTERNS = new ListTypes.Names();
+    private static final ScalarTypes.Decimal SCALE = new ScalarTypes.Decimal(0, false, Double.POSITIVE_INFINITY);
 
     /** Every pattern is compared with every parameter, and is sent to every worker. */
     private static final int MAX_PATTERNS = 256;
@@ -37,14 +39,15 @@ record ParameterGroupsType() implements ValueType {
                 || !entry.fields().keySet().equals(Set.of(MATCH, LR_SCALE))) {
             throw new InvalidValueException(element.location(), "has an element that is " + element.describe());
         }
-        List<?> names = (List<?>) PATTERNS.read(entry.fields().get(MATCH).value(), folder);
+        List<?> names = (List<?>)
+                PATTERNS.read(Objects.requireNonNull(entry.fields().get(MATCH)).value(), folder);
         List<String> patterns = names.stream().map(String.class::cast).toList();
         if (patterns.stream().anyMatch(pattern -> pattern.length() > MAX_PATTERN_LENGTH)) {
             throw new InvalidValueException(
                     element.location(), "has a pattern of more than " + MAX_PATTERN_LENGTH + " characters");
         }
-        return new ParameterGroup(
-                patterns, (double) SCALE.read(entry.fields().get(LR_SCALE).value(), folder));
+        return new ParameterGroup(patterns, (double)
+                SCALE.read(Objects.requireNonNull(entry.fields().get(LR_SCALE)).value(), folder));
     }
 
     @Override

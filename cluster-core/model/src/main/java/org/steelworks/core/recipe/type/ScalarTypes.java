@@ -1,10 +1,10 @@
-package org.steelworks.core.recipe;
+package org.steelworks.core.recipe.type;
 
-import static org.steelworks.core.recipe.ValueType.anyOf;
-import static org.steelworks.core.recipe.ValueType.quoted;
-import static org.steelworks.core.recipe.ValueType.scalar;
-import static org.steelworks.core.recipe.ValueType.schemaOfType;
-import static org.steelworks.core.recipe.ValueType.text;
+import static org.steelworks.core.recipe.type.ValueType.anyOf;
+import static org.steelworks.core.recipe.type.ValueType.quoted;
+import static org.steelworks.core.recipe.type.ValueType.scalar;
+import static org.steelworks.core.recipe.type.ValueType.schemaOfType;
+import static org.steelworks.core.recipe.type.ValueType.text;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.math.BigDecimal;
@@ -12,16 +12,18 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
-import org.steelworks.core.recipe.ValueType.InvalidValueException;
-import org.steelworks.core.recipe.YamlValue.Scalar;
+import org.jspecify.annotations.Nullable;
+import org.steelworks.core.recipe.type.ValueType.InvalidValueException;
+import org.steelworks.core.recipe.yaml.YamlValue;
+import org.steelworks.core.recipe.yaml.YamlValue.Scalar;
 import org.steelworks.core.spec.ClusterSpec;
 
 /** Value types for scalar recipe keys. */
-final class ScalarTypes {
+public final class ScalarTypes {
     private ScalarTypes() {}
 
     /** One of a fixed set of strings. */
-    record Choice(List<String> options) implements ValueType {
+    public record Choice(List<String> options) implements ValueType {
         @Override
         public Object read(YamlValue value, Path folder) throws InvalidValueException {
             String text = scalar(value);
@@ -48,7 +50,7 @@ final class ScalarTypes {
     }
 
     /** An integer in an inclusive range. */
-    record IntegerType(long min, long max) implements ValueType {
+    public record IntegerType(long min, long max) implements ValueType {
         @Override
         public Object read(YamlValue value, Path folder) throws InvalidValueException {
             String text = scalar(value);
@@ -85,10 +87,12 @@ final class ScalarTypes {
     }
 
     /** An integer, or the word {@code auto}, which is read as text. */
-    record IntegerOrAuto(IntegerType number) implements ValueType {
+    public record IntegerOrAuto(IntegerType number) implements ValueType {
+        public static final String AUTO = "auto";
+
         @Override
         public Object read(YamlValue value, Path folder) throws InvalidValueException {
-            return scalar(value).equals(AutoKeys.AUTO) ? AutoKeys.AUTO : number.read(value, folder);
+            return scalar(value).equals(AUTO) ? AUTO : number.read(value, folder);
         }
 
         @Override
@@ -98,7 +102,7 @@ final class ScalarTypes {
 
         @Override
         public ObjectNode schema() {
-            return anyOf(JSON.objectNode().put("const", AutoKeys.AUTO), number.schema());
+            return anyOf(JSON.objectNode().put("const", AUTO), number.schema());
         }
     }
 
@@ -106,7 +110,7 @@ final class ScalarTypes {
      * A finite number from {@code min} to {@code exclusiveMax}, exclusive. {@code min} is also excluded if {@code minExclusive} is
      * set.
      */
-    record Decimal(double min, boolean minExclusive, double exclusiveMax) implements ValueType {
+    public record Decimal(double min, boolean minExclusive, double exclusiveMax) implements ValueType {
         @Override
         public Object read(YamlValue value, Path folder) throws InvalidValueException {
             String text = scalar(value);
@@ -140,7 +144,7 @@ final class ScalarTypes {
     }
 
     /** {@code true} or {@code false}. */
-    record BooleanType() implements ValueType {
+    public record BooleanType() implements ValueType {
         /** The spellings that YAML accepts. */
         private static final Set<String> SPELLINGS = Set.of("true", "True", "TRUE", "false", "False", "FALSE");
 
@@ -165,9 +169,9 @@ final class ScalarTypes {
     }
 
     /** Any text, or null. */
-    record TextOrNull() implements ValueType {
+    public record TextOrNull() implements ValueType {
         @Override
-        public Object read(YamlValue value, Path folder) throws InvalidValueException {
+        public @Nullable Object read(YamlValue value, Path folder) throws InvalidValueException {
             return value instanceof Scalar scalar && scalar.text() == null ? null : scalar(value);
         }
 
@@ -177,7 +181,7 @@ final class ScalarTypes {
         }
 
         @Override
-        public String write(Object value) {
+        public String write(@Nullable Object value) {
             return value == null ? "null" : quoted((String) value);
         }
 
@@ -188,9 +192,9 @@ final class ScalarTypes {
     }
 
     /** A URL, or null. The parser throws an {@link IllegalArgumentException} that completes "the value …". */
-    record UrlOrNull(UnaryOperator<String> parser, String describeAllowed) implements ValueType {
+    public record UrlOrNull(UnaryOperator<String> parser, String describeAllowed) implements ValueType {
         @Override
-        public Object read(YamlValue value, Path folder) throws InvalidValueException {
+        public @Nullable Object read(YamlValue value, Path folder) throws InvalidValueException {
             if (value instanceof Scalar scalar && scalar.text() == null) {
                 return null;
             }
@@ -202,7 +206,7 @@ final class ScalarTypes {
         }
 
         @Override
-        public String write(Object value) {
+        public String write(@Nullable Object value) {
             return value == null ? "null" : quoted((String) value);
         }
 
@@ -213,7 +217,7 @@ final class ScalarTypes {
     }
 
     /** The number of replicas of each bucket: {@code all} or an integer. */
-    record Replicas() implements ValueType {
+    public record Replicas() implements ValueType {
         private static final IntegerType COUNT = new IntegerType(1, Integer.MAX_VALUE - 1);
 
         @Override
@@ -238,7 +242,7 @@ final class ScalarTypes {
     }
 
     /** A number of steps, {@code auto} or {@code off}. */
-    record AuditInterval() implements ValueType {
+    public record AuditInterval() implements ValueType {
         private static final IntegerType STEPS = new IntegerType(1, Integer.MAX_VALUE);
 
         @Override

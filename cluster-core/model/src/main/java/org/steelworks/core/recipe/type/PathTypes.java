@@ -1,35 +1,37 @@
-package org.steelworks.core.recipe;
+package org.steelworks.core.recipe.type;
 
-import static org.steelworks.core.recipe.ValueType.anyOf;
-import static org.steelworks.core.recipe.ValueType.items;
-import static org.steelworks.core.recipe.ValueType.quoted;
-import static org.steelworks.core.recipe.ValueType.scalar;
-import static org.steelworks.core.recipe.ValueType.schemaOfType;
-import static org.steelworks.core.recipe.ValueType.text;
+import static org.steelworks.core.recipe.type.ValueType.anyOf;
+import static org.steelworks.core.recipe.type.ValueType.items;
+import static org.steelworks.core.recipe.type.ValueType.quoted;
+import static org.steelworks.core.recipe.type.ValueType.scalar;
+import static org.steelworks.core.recipe.type.ValueType.schemaOfType;
+import static org.steelworks.core.recipe.type.ValueType.text;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.steelworks.core.hub.HubData;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.io.CommandWords;
-import org.steelworks.core.recipe.ListTypes.Strings;
-import org.steelworks.core.recipe.YamlValue.Location;
-import org.steelworks.core.recipe.YamlValue.Scalar;
+import org.steelworks.core.recipe.type.ListTypes.Strings;
+import org.steelworks.core.recipe.yaml.YamlValue;
+import org.steelworks.core.recipe.yaml.YamlValue.Location;
+import org.steelworks.core.recipe.yaml.YamlValue.Scalar;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.PrepareSpec;
 
 /** Value types for recipe keys that refer to files, models or programs. */
-final class PathTypes {
+public final class PathTypes {
     private PathTypes() {}
 
     /** A path, optionally nullable. The keywords in {@code keywords} are not resolved as paths. */
-    record PathType(boolean nullable, List<String> keywords) implements ValueType {
+    public record PathType(boolean nullable, List<String> keywords) implements ValueType {
         @Override
-        public Object read(YamlValue value, Path folder) throws InvalidValueException {
+        public @Nullable Object read(YamlValue value, Path folder) throws InvalidValueException {
             if (nullable && value instanceof Scalar scalar && scalar.text() == null) {
                 return null;
             }
@@ -60,7 +62,7 @@ final class PathTypes {
         }
 
         @Override
-        public String write(Object value) {
+        public String write(@Nullable Object value) {
             return value == null ? "null" : quoted((String) value);
         }
 
@@ -76,19 +78,19 @@ final class PathTypes {
      * @param part the part of a hub model that is needed
      * @param takesStage whether the value may also be {@code stages.N}, which stays as it is
      */
-    record ModelRefType(boolean nullable, HubPart part, boolean takesStage) implements ValueType {
-        ModelRefType(boolean nullable, HubPart part) {
+    public record ModelRefType(boolean nullable, HubPart part, boolean takesStage) implements ValueType {
+        public ModelRefType(boolean nullable, HubPart part) {
             this(nullable, part, false);
         }
 
-        boolean isStage(Object value) {
+        public boolean isStage(@Nullable Object value) {
             return takesStage
                     && value instanceof String text
                     && DistillSpec.stageOf(text).isPresent();
         }
 
         @Override
-        public Object read(YamlValue value, Path folder) throws InvalidValueException {
+        public @Nullable Object read(YamlValue value, Path folder) throws InvalidValueException {
             if (value instanceof Scalar stage && isStage(stage.text())) {
                 return stage.text();
             }
@@ -105,7 +107,7 @@ final class PathTypes {
         }
 
         @Override
-        public String write(Object value) {
+        public String write(@Nullable Object value) {
             return value == null ? "null" : quoted(value.toString());
         }
 
@@ -116,7 +118,7 @@ final class PathTypes {
     }
 
     /** A list of paths, or a single one; never empty. */
-    record Paths(boolean mayBeEmpty) implements ValueType {
+    public record Paths(boolean mayBeEmpty) implements ValueType {
         @Override
         public Object read(YamlValue value, Path folder) throws InvalidValueException {
             List<YamlValue> values = value instanceof YamlValue.Sequence items ? items.values() : List.of(value);
@@ -151,7 +153,7 @@ final class PathTypes {
     /**
      * A command line, possibly empty. Arguments that name a file in the recipe's folder are resolved to absolute paths.
      */
-    record Command() implements ValueType {
+    public record Command() implements ValueType {
         private static final Strings ARGUMENTS_TYPE = new Strings();
 
         @Override
@@ -184,14 +186,14 @@ final class PathTypes {
     }
 
     /** Returns the type of a preprocessing job's operator recipe: a built-in name or a path. */
-    static ValueType operators() {
+    public static ValueType operators() {
         return new PathType(false, PrepareSpec.BUILT_IN);
     }
 
     /** A folder in object storage that the job writes to, or null. */
-    record StorageUrl() implements ValueType {
+    public record StorageUrl() implements ValueType {
         @Override
-        public Object read(YamlValue value, Path folder) throws InvalidValueException {
+        public @Nullable Object read(YamlValue value, Path folder) throws InvalidValueException {
             if (value instanceof Scalar scalar && scalar.text() == null) {
                 return null;
             }
@@ -210,7 +212,7 @@ final class PathTypes {
         }
 
         @Override
-        public String write(Object value) {
+        public String write(@Nullable Object value) {
             return value == null ? "null" : quoted(value.toString());
         }
 

@@ -1,4 +1,4 @@
-package org.steelworks.core.recipe;
+package org.steelworks.core.recipe.yaml;
 
 /**
  * The source of a setting's value.

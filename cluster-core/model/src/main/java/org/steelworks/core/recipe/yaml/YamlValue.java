@@ -1,7 +1,8 @@
-package org.steelworks.core.recipe;
+package org.steelworks.core.recipe.yaml;
 
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** A parsed YAML value and its source location. */
 public sealed interface YamlValue {
@@ -17,7 +18,7 @@ public sealed interface YamlValue {
 
     /** A source location: a line in a file, or an override. */
     record Location(Origin.Kind kind, String source, int line) {
-        Origin origin() {
+        public Origin origin() {
             return new Origin(kind, toString());
         }
 
@@ -33,7 +34,7 @@ public sealed interface YamlValue {
      * @param text the source text, or null for a YAML null
      * @param value the parsed value: String, Long, BigInteger, Double, Boolean or null
      */
-    record Scalar(String text, Object value, Location location) implements YamlValue {
+    record Scalar(@Nullable String text, @Nullable Object value, Location location) implements YamlValue {
         @Override
         public String describe() {
             return text == null

@@ -1,27 +1,29 @@
-package org.steelworks.core.recipe;
+package org.steelworks.core.recipe.type;
 
-import static org.steelworks.core.recipe.ValueType.items;
-import static org.steelworks.core.recipe.ValueType.quoted;
-import static org.steelworks.core.recipe.ValueType.scalar;
-import static org.steelworks.core.recipe.ValueType.schemaOfType;
+import static org.steelworks.core.recipe.type.ValueType.items;
+import static org.steelworks.core.recipe.type.ValueType.quoted;
+import static org.steelworks.core.recipe.type.ValueType.scalar;
+import static org.steelworks.core.recipe.type.ValueType.schemaOfType;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import org.steelworks.core.recipe.ScalarTypes.Decimal;
-import org.steelworks.core.recipe.ValueType.InvalidValueException;
-import org.steelworks.core.recipe.YamlValue.Scalar;
+import org.steelworks.core.recipe.type.ScalarTypes.Decimal;
+import org.steelworks.core.recipe.type.ValueType.InvalidValueException;
+import org.steelworks.core.recipe.yaml.YamlValue;
+import org.steelworks.core.recipe.yaml.YamlValue.Scalar;
 import org.steelworks.core.spec.FeedbackSpec.Weight;
 
 /** Types of keys that take a list of strings, numbers or recipes. */
-final class ListTypes {
+public final class ListTypes {
     private ListTypes() {}
 
     /** A possibly empty list of strings. */
-    record Strings() implements ValueType {
+    public record Strings() implements ValueType {
         @Override
         public Object read(YamlValue value, Path folder) throws InvalidValueException {
             List<String> texts = new ArrayList<>();
@@ -49,7 +51,7 @@ final class ListTypes {
     }
 
     /** A possibly empty list of numbers. */
-    record Numbers(ValueType element) implements ValueType {
+    public record Numbers(ValueType element) implements ValueType {
         @Override
         public Object read(YamlValue value, Path folder) throws InvalidValueException {
             List<Object> numbers = new ArrayList<>();
@@ -71,7 +73,7 @@ final class ListTypes {
     }
 
     /** One name, or a list of at least one. */
-    record Names() implements ValueType {
+    public record Names() implements ValueType {
         private static final Strings LIST = new Strings();
 
         @Override
@@ -102,7 +104,7 @@ final class ListTypes {
     }
 
     /** The optimizer's two beta coefficients. */
-    record Betas() implements ValueType {
+    public record Betas() implements ValueType {
         private static final Decimal RATE = new Decimal(0, false, 1);
 
         @Override
@@ -127,7 +129,7 @@ final class ListTypes {
     }
 
     /** A list of recipes, each a path or inline. They are parsed later, because each depends on the earlier ones. */
-    record Stages() implements ValueType {
+    public record Stages() implements ValueType {
         private static final int MAX_STAGES = 32;
 
         @Override
@@ -163,11 +165,10 @@ final class ListTypes {
     }
 
     /** A map from the names of rewards to their factors. It is read as a list of {@link Weight}s, sorted by name. */
-    record Weights() implements ValueType {
+    public record Weights() implements ValueType {
         private static final int MAX_NAMES = 16;
         private static final String NAME = "\\w{1,40}";
-        private static final ValueType FACTOR =
-                new ScalarTypes.Decimal(Double.NEGATIVE_INFINITY, true, Double.POSITIVE_INFINITY);
+        private static final Decimal FACTOR = new Decimal(Double.NEGATIVE_INFINITY, true, Double.POSITIVE_INFINITY);
 
         @Override
         public Object read(YamlValue value, Path folder) throws InvalidValueException {
@@ -180,7 +181,7 @@ final class ListTypes {
             }
             List<Weight> weights = new ArrayList<>();
             for (String name : new TreeSet<>(map.fields().keySet())) {
-                YamlValue.Field field = map.fields().get(name);
+                YamlValue.Field field = Objects.requireNonNull(map.fields().get(name));
                 if (!name.matches(NAME)) {
                     throw new InvalidValueException(field.keyLocation(), "has the name " + ValueType.quoted(name));
                 }

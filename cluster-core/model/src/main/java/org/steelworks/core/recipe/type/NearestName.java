@@ -1,7 +1,8 @@
-package org.steelworks.core.recipe;
+package org.steelworks.core.recipe.type;
 
 import java.util.Collection;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Suggests the closest known name for a typo. Two exchanged neighbours count as one edit, like a wrong letter. */
 public final class NearestName {
@@ -13,7 +14,7 @@ public final class NearestName {
     }
 
     /** Returns the closest known name regardless of distance, or null if there are no known names. */
-    public static String atAnyDistance(String input, Collection<String> knownNames) {
+    public static @Nullable String atAnyDistance(String input, Collection<String> knownNames) {
         return closestWithin(Integer.MAX_VALUE - 1, input, knownNames).orElse(null);
     }
 

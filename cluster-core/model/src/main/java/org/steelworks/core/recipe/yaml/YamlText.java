@@ -1,4 +1,4 @@
-package org.steelworks.core.recipe;
+package org.steelworks.core.recipe.yaml;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
@@ -13,7 +13,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
-import org.steelworks.core.recipe.YamlValue.Location;
+import org.jspecify.annotations.Nullable;
+import org.steelworks.core.recipe.yaml.YamlValue.Location;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 
 /**
@@ -45,11 +46,9 @@ public final class YamlText {
      * Parses a run's recipe or an override.
      *
      * @param locations maps a 1-based line number to a location
-     * @throws RecipeException if the text is invalid or uses unsupported YAML features
+     * @param errors creates the exception for a text that is invalid or uses unsupported YAML features
      */
-    static YamlValue parse(String text, IntFunction<Location> locations) {
-        ErrorFactory errors = (line, message, hint) -> new RecipeException(List.of(new RecipeProblem(
-                RecipeProblem.Code.SYNTAX, locations.apply(line).toString(), "", message, hint)));
+    public static YamlValue parse(String text, IntFunction<Location> locations, ErrorFactory errors) {
         return parse(text, locations, errors, false);
     }
 
@@ -129,7 +128,7 @@ public final class YamlText {
         return new YamlValue.Scalar(text, typedValue(token, text), currentLocation());
     }
 
-    private Object typedValue(JsonToken token, String text) throws IOException {
+    private @Nullable Object typedValue(JsonToken token, @Nullable String text) throws IOException {
         try {
             return switch (token) {
                 case VALUE_TRUE, VALUE_FALSE -> token == JsonToken.VALUE_TRUE;
