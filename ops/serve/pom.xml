@@ -14,10 +14,12 @@
   <description>The OpenAI-compatible model server and its chat page</description>
 
   <dependencies>
-    <dependency><groupId>org.steelworks</groupId><artifactId>node</artifactId></dependency>
+    <dependency><groupId>org.steelworks</groupId><artifactId>run</artifactId></dependency>
+    <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http_2.13</artifactId></dependency>
+    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></dependency>
+    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId></dependency>
     <dependency><groupId>org.steelworks</groupId><artifactId>cluster-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>org.steelworks</groupId><artifactId>run</artifactId><type>test-jar</type><scope>test</scope></dependency>
-    <dependency><groupId>org.steelworks</groupId><artifactId>node</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.deque.html.axe-core</groupId><artifactId>playwright</artifactId><scope>test</scope></dependency>

@@ -331,6 +331,20 @@ class ArchitectureTest {
     }
 
     @Test
+    void shouldServeModelsWithoutTheLayersOfANode() {
+        check(noClasses()
+                .that()
+                .resideInAPackage("org.steelworks.ops.serve..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                        "org.steelworks.ops.transfer..",
+                        "org.steelworks.ops.jobs..",
+                        "org.steelworks.ops.admin..",
+                        "org.steelworks.ops.node.."));
+    }
+
+    @Test
     void shouldUseTheLabOnlyInItsCommands() {
         check(noClasses()
                 .that()

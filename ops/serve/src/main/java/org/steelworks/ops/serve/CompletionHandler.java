@@ -18,7 +18,7 @@ import org.apache.pekko.stream.Materializer;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
-import org.steelworks.ops.node.http.Responses;
+import org.steelworks.ops.platform.http.Responses;
 
 /**
  * Runs a completion request and returns the result as one JSON response or as server-sent events.

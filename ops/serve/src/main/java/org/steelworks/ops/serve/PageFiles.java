@@ -11,7 +11,7 @@ import org.apache.pekko.http.javadsl.model.HttpCharsets;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.MediaTypes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
-import org.steelworks.ops.node.http.Responses;
+import org.steelworks.ops.platform.http.Responses;
 
 /** Serves the chat page's static files, with a content security policy that blocks other origins. */
 final class PageFiles {

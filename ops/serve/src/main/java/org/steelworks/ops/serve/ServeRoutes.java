@@ -17,7 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.steelworks.eval.inference.GenerationDefaults;
-import org.steelworks.ops.node.http.Responses;
+import org.steelworks.ops.platform.http.Responses;
 import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.Tokenizer;
 

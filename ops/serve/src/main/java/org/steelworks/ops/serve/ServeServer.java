@@ -28,8 +28,8 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.gpu.model.ComputeCancelled;
-import org.steelworks.ops.node.http.HttpServer;
-import org.steelworks.ops.node.http.Responses;
+import org.steelworks.ops.platform.http.Listening;
+import org.steelworks.ops.platform.http.Responses;
 
 /** The model server's HTTP layer: connections, authentication and error responses. */
 final class ServeServer implements AutoCloseable {
@@ -82,7 +82,7 @@ final class ServeServer implements AutoCloseable {
         ServeServer server = new ServeServer(system, address, registry, reasoning);
         ServerBuilder builder = Http.get(system)
                 .newServerAt(address.host, address.port)
-                .withSettings(HttpServer.withoutHeaderLogging(system));
+                .withSettings(Listening.withoutHeaderLogging(system));
         if (address.tls.isPresent()) {
             builder = builder.enableHttps(ConnectionContext.httpsServer(address.tls.get()));
         }

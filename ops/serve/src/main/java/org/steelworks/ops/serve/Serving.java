@@ -14,7 +14,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.inference.ModelFolder;
-import org.steelworks.ops.node.http.HttpSettings;
+import org.steelworks.ops.platform.http.Listening;
 
 /** A running server with its models. */
 public final class Serving implements AutoCloseable {
@@ -93,7 +93,7 @@ public final class Serving implements AutoCloseable {
      * @throws IllegalArgumentException if the server cannot start; the message gives the remedy
      */
     public static Serving start(Options options) {
-        boolean loopback = HttpSettings.isLoopback(options.host);
+        boolean loopback = Listening.isLoopback(options.host);
         if (!loopback && (options.tls.isEmpty() || options.key.isEmpty())) {
             throw new IllegalArgumentException("--host " + options.host
                     + " is reachable from other machines: that requires --tls-key-store with --tls-password-file,"

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.eval.inference.ModelDevice;
-import org.steelworks.ops.node.http.OpenApiContract;
+import org.steelworks.ops.testkit.OpenApiContract;
 import org.steelworks.ops.testkit.TinyModel;
 
 /**

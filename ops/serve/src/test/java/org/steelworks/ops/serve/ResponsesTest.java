@@ -24,7 +24,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.steelworks.ops.node.http.OpenApiContract;
+import org.steelworks.ops.testkit.OpenApiContract;
 
 /** Tests {@code /v1/responses} on a {@link ScriptedServer}. In JSON literals, single quotes stand for double quotes. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

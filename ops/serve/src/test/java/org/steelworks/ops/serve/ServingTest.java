@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 import org.steelworks.eval.inference.ModelDevice;
-import org.steelworks.ops.node.http.OpenApiContract;
+import org.steelworks.ops.testkit.OpenApiContract;
 import org.steelworks.ops.testkit.TinyModel;
 
 /** Tests the OpenAI-compatible server with a random byte-level model. Token 261 ends a message, and 259 is padding. */

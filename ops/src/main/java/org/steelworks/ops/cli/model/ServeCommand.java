@@ -17,8 +17,8 @@ import org.steelworks.gpu.tensor.DeviceFault;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
-import org.steelworks.ops.node.http.HttpSettings;
 import org.steelworks.ops.node.wiring.ShutdownSignals;
+import org.steelworks.ops.platform.http.Listening;
 import org.steelworks.ops.run.trust.ModelTrust;
 import org.steelworks.ops.serve.ReasoningOutput;
 import org.steelworks.ops.serve.ServeSystemSettings;
@@ -230,7 +230,7 @@ public final class ServeCommand implements Callable<Integer> {
             throw new CommandFailure(
                     CommandFailure.USAGE, "--tls-key-store and --tls-password-file must be given together");
         }
-        return Optional.of(HttpSettings.tls(keyStore, passwordFile, "--tls-key-store"));
+        return Optional.of(Listening.tls(keyStore, passwordFile, "--tls-key-store"));
     }
 
     private long memoryLimit() {

@@ -17,6 +17,7 @@ import org.steelworks.core.job.JobScheduler;
 import org.steelworks.ops.node.status.Alert;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.ClusterStateSource;
+import org.steelworks.ops.platform.http.Responses;
 
 /** Acknowledges alerts, or opens them again. */
 record AlertRoute(JobClient jobs, ClusterStateSource state, Clock clock) {

@@ -24,6 +24,7 @@ import org.steelworks.ops.node.access.AccessControl;
 import org.steelworks.ops.node.metrics.Meters;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.ClusterStateSource;
+import org.steelworks.ops.platform.http.Responses;
 import org.steelworks.ops.transfer.upload.Uploads;
 
 /**

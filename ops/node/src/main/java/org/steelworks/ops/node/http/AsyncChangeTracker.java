@@ -22,6 +22,7 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Futures;
+import org.steelworks.ops.platform.http.Responses;
 
 /**
  * Tracks job changes that may take long because they read shards. Thread-safe.

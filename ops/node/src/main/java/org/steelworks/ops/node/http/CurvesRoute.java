@@ -16,6 +16,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.jspecify.annotations.Nullable;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.JobView;
+import org.steelworks.ops.platform.http.Responses;
 import org.steelworks.ops.run.curves.CurveAxis;
 import org.steelworks.ops.run.curves.CurvePoint;
 import org.steelworks.ops.run.curves.MetricNames;

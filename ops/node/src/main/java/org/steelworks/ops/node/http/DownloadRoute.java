@@ -29,6 +29,7 @@ import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.ops.node.status.ClusterStateSource;
+import org.steelworks.ops.platform.http.Responses;
 import org.steelworks.ops.run.export.ExportDetails;
 import org.steelworks.ops.transfer.download.DownloadProtocol;
 import org.steelworks.ops.transfer.download.DownloadProtocol.Answer;

@@ -28,6 +28,7 @@ import org.steelworks.core.io.LruMap;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.platform.http.Responses;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.history.ForkRequest;
 import org.steelworks.ops.run.history.RecipeColumns;

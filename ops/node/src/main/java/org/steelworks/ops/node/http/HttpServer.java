@@ -21,6 +21,7 @@ import org.apache.pekko.http.javadsl.settings.ServerSettings;
 import org.apache.pekko.io.Inet;
 import org.apache.pekko.io.TcpSO;
 import org.apache.pekko.japi.function.Function;
+import org.steelworks.ops.platform.http.Listening;
 import scala.concurrent.duration.FiniteDuration;
 
 /** A bound HTTP server. */
@@ -44,12 +45,6 @@ public final class HttpServer {
         this.settings = settings;
     }
 
-    /** Returns server settings that do not log malformed headers, which may contain a key or token. */
-    public static ServerSettings withoutHeaderLogging(ActorSystem<?> system) {
-        ServerSettings server = ServerSettings.create(system.classicSystem());
-        return server.withParserSettings(server.getParserSettings().withIllegalHeaderWarnings(false));
-    }
-
     /**
      * Starts a server that stops with the actor system. If the address cannot be bound, the failure's message names it.
      */
@@ -57,7 +52,7 @@ public final class HttpServer {
             ActorSystem<?> system,
             HttpSettings settings,
             Function<HttpRequest, CompletionStage<HttpResponse>> handler) {
-        ServerSettings server = withoutHeaderLogging(system);
+        ServerSettings server = Listening.withoutHeaderLogging(system);
         List<Inet.SocketOption> options = new ArrayList<>();
         server.getSocketOptions().forEach(options::add);
         options.add(TcpSO.sendBufferSize(SEND_BUFFER));

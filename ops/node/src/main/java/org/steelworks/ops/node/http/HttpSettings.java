@@ -1,19 +1,12 @@
 package org.steelworks.ops.node.http;
 
 import com.typesafe.config.Config;
-import java.io.IOException;
-import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.time.Duration;
 import java.util.Optional;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.steelworks.core.node.NodeSettings;
+import org.steelworks.ops.platform.http.Listening;
 
 /**
  * The settings of an HTTP server ({@code steel.http}).
@@ -43,7 +36,7 @@ public record HttpSettings(
         Config http = root.getConfig("steel.http");
         String host = http.getString("host");
         Optional<SSLContext> tls = http.getString(TLS_HOST).isEmpty() ? tls(http.getConfig("tls")) : Optional.empty();
-        if (tls.isEmpty() && !isLoopback(host)) {
+        if (tls.isEmpty() && !Listening.isLoopback(host)) {
             throw new IllegalArgumentException("steel.http.host is " + host
                     + " and steel.http.tls.key-store is empty: the API requires TLS on addresses other than"
                     + " loopback. Set it to a PKCS12 file with the server's key, or set steel.http.host to"
@@ -109,45 +102,11 @@ public record HttpSettings(
         return value;
     }
 
-    public static boolean isLoopback(String host) {
-        try {
-            return InetAddress.getByName(host).isLoopbackAddress();
-        } catch (UnknownHostException e) {
-            throw new IllegalArgumentException(
-                    "the host " + host + " cannot be resolved: give this machine's name or address", e);
-        }
-    }
-
     private static Optional<SSLContext> tls(Config tls) {
         String file = tls.getString("key-store");
         return file.isEmpty()
                 ? Optional.empty()
-                : Optional.of(tls(Path.of(file), Path.of(tls.getString("password-file")), "steel.http.tls.key-store"));
-    }
-
-    /**
-     * Creates a TLS context from a PKCS12 file.
-     *
-     * @param setting the name of the file's setting, for error messages
-     * @throws IllegalArgumentException if the file cannot be used
-     */
-    public static SSLContext tls(Path keyStore, Path passwordFile, String setting) {
-        try (InputStream in = Files.newInputStream(keyStore)) {
-            char[] password = Files.readString(passwordFile).strip().toCharArray();
-            KeyStore store = KeyStore.getInstance("PKCS12");
-            store.load(in, password);
-            KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
-            keys.init(store, password);
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(keys.getKeyManagers(), null, null);
-            return context;
-        } catch (IOException e) {
-            throw new IllegalArgumentException(
-                    setting + ": the key-store " + keyStore + " cannot be read with the password in '" + passwordFile
-                            + "' (" + e + "): check both files",
-                    e);
-        } catch (GeneralSecurityException e) {
-            throw new IllegalArgumentException(setting + " " + keyStore + " holds no usable key", e);
-        }
+                : Optional.of(Listening.tls(
+                        Path.of(file), Path.of(tls.getString("password-file")), "steel.http.tls.key-store"));
     }
 }

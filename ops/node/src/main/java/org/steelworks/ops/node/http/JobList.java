@@ -16,6 +16,7 @@ import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
+import org.steelworks.ops.platform.http.Responses;
 
 /** Lists jobs with pagination, oldest or newest first, and optionally filtered by state. */
 record JobList(JobClient jobs) {

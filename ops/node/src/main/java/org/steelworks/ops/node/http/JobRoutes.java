@@ -19,6 +19,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.jobs.eval.EvalScores;
 import org.steelworks.ops.jobs.eval.VerifyFolder;
+import org.steelworks.ops.platform.http.Responses;
 import org.steelworks.ops.run.replay.VerifiedPart;
 
 /** Routes that submit, list, get, stop, resume, scale, reprioritize and delete jobs. */

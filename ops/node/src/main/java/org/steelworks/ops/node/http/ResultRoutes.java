@@ -19,6 +19,7 @@ import org.apache.pekko.stream.javadsl.StreamConverters;
 import org.apache.pekko.util.ByteString;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.JobView;
+import org.steelworks.ops.platform.http.Responses;
 import org.steelworks.ops.run.curves.MetricsInForce;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.curves.StepMetricsJson;

@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.http;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -11,11 +12,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.pekko.http.javadsl.model.ContentType;
+import org.apache.pekko.http.javadsl.model.HttpCharsets;
 import org.apache.pekko.http.javadsl.model.HttpEntity;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.MediaTypes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.http.javadsl.model.headers.TimeoutAccess;
 import org.apache.pekko.http.scaladsl.model.EntityStreamException;
@@ -26,6 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Futures;
 import org.steelworks.ops.node.access.Permissions;
+import org.steelworks.ops.platform.http.PathTemplate;
+import org.steelworks.ops.platform.http.Responses;
 
 /**
  * Routes a request to its endpoint, authorizes the caller, reads the body within size and time limits, and converts
@@ -36,6 +42,9 @@ public final class Router {
     /** The name of the dashboard's sign-in cookie. */
     public static final String COOKIE = "steel_page";
 
+    private static final ContentType PROBLEM = MediaTypes.applicationWithFixedCharset(
+                    "problem+json", HttpCharsets.UTF_8)
+            .toContentType();
     private static final Logger LOG = LoggerFactory.getLogger(Router.class);
     private static final long MAX_BODY = 1 << 20;
     private static final String BEARER = "Bearer ";
@@ -257,7 +266,7 @@ public final class Router {
                     cause);
         }
         HttpResponse result = pages.forRequest(request, problem, id)
-                .orElseGet(() -> Responses.problem(problem, request.getUri().path(), id));
+                .orElseGet(() -> problemResponse(problem, request.getUri().path(), id));
         return cause instanceof ProblemException problemException
                 ? result.addHeaders(problemException.headers())
                 : result;
@@ -277,5 +286,14 @@ public final class Router {
         }
         return ErrorCode.INTERNAL.problem(
                 "the server failed: " + cause.getClass().getSimpleName(), "Search the node's log for the request's id");
+    }
+
+    private static HttpResponse problemResponse(Problem problem, String instance, String requestId) {
+        byte[] body = problem.json(instance, requestId).toString().getBytes(StandardCharsets.UTF_8);
+        HttpResponse response = Responses.bytes(problem.status(), PROBLEM, body);
+        if (problem.status() == 401) {
+            return response.addHeader(RawHeader.create("WWW-Authenticate", "Bearer realm=\"steelworks\""));
+        }
+        return problem.status() == 503 ? response.addHeader(RawHeader.create("Retry-After", "5")) : response;
     }
 }

@@ -23,6 +23,7 @@ import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.ops.node.access.AllowedRecipe;
+import org.steelworks.ops.platform.http.Responses;
 
 /**
  * Submits a recipe as a job, after checking that the caller's token may use its files and that they exist.

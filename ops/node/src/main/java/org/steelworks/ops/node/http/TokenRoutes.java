@@ -16,6 +16,7 @@ import java.util.concurrent.Executor;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.steelworks.core.job.JobOwner;
+import org.steelworks.ops.platform.http.Responses;
 
 /** Admin routes that create, list and revoke API tokens. */
 record TokenRoutes(Tokens tokens, Executor blockingExecutor) {

@@ -23,6 +23,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.stream.javadsl.StreamConverters;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Daemons;
+import org.steelworks.ops.platform.http.Responses;
 import org.steelworks.ops.run.identity.UploadId;
 import org.steelworks.ops.transfer.upload.LocalFiles;
 import org.steelworks.ops.transfer.upload.UploadManifest;

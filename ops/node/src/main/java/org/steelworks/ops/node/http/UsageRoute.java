@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
+import org.steelworks.ops.platform.http.Responses;
 
 /** Reports the worker-hours and the disk space of each owner. */
 record UsageRoute(JobClient jobs, Clock clock) {

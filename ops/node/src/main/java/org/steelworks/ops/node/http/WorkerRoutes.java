@@ -14,6 +14,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.node.process.WorkerControl;
 import org.steelworks.ops.node.status.ClusterStateSource;
 import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.platform.http.Responses;
 
 /** Routes that restart or drain a worker, read its log, drain a node, and dismiss a lost node. */
 record WorkerRoutes(ActorSystem<?> system, ClusterStateSource state, ActorRef<JobScheduler.Command> scheduler) {

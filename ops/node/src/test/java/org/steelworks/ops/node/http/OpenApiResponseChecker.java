@@ -10,9 +10,12 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.MediaType;
 import org.apache.pekko.japi.function.Function;
+import org.steelworks.ops.testkit.OpenApiContract;
 
 /** Collects the differences between a server's API responses and {@code openapi.json}. Dashboard pages are not checked. */
 final class OpenApiResponseChecker {
+    private static final OpenApiContract CLUSTER = new OpenApiContract("/org/steelworks/ops/node/http/openapi.json");
+
     private final Set<String> violations = ConcurrentHashMap.newKeySet();
 
     Function<HttpRequest, CompletionStage<HttpResponse>> wrap(
@@ -29,7 +32,7 @@ final class OpenApiResponseChecker {
             return;
         }
         MediaType type = response.entity().getContentType().mediaType();
-        violations.addAll(OpenApiContract.CLUSTER.violations(
+        violations.addAll(CLUSTER.violations(
                 request.method().value(),
                 path,
                 response.status().intValue(),

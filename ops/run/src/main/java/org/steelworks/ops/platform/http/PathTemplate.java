@@ -1,4 +1,4 @@
-package org.steelworks.ops.node.http;
+package org.steelworks.ops.platform.http;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -6,13 +6,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A path with parameters in braces, such as {@code /api/v1/jobs/{id}}. A parameter matches only lowercase letters,
  * digits and hyphens, which rules out path traversal. {@code {worker}} matches a worker id, with an escaped or plain
  * slash.
  */
-final class PathTemplate {
+public final class PathTemplate {
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{([a-z]+)}");
     private static final String NAME = "([a-z0-9-]{1,64})";
     private static final String WORKER = "([a-z0-9-]{1,64}(?:/|%2[Ff])w[0-9]{1,4})";
@@ -20,7 +21,7 @@ final class PathTemplate {
     private final Pattern pattern;
     private final List<String> names = new ArrayList<>();
 
-    PathTemplate(String template) {
+    public PathTemplate(String template) {
         StringBuilder regex = new StringBuilder();
         Matcher placeholder = PLACEHOLDER.matcher(template);
         int from = 0;
@@ -35,7 +36,7 @@ final class PathTemplate {
     }
 
     /** Returns the parameter values, or null if the path does not match. */
-    Map<String, String> match(String path) {
+    public @Nullable Map<String, String> match(String path) {
         Matcher matcher = pattern.matcher(path);
         if (!matcher.matches()) {
             return null;

@@ -1,4 +1,4 @@
-package org.steelworks.ops.node.http;
+package org.steelworks.ops.testkit;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -16,15 +16,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.steelworks.ops.platform.http.PathTemplate;
 
 /**
  * Validates responses against an OpenAPI document: status, media type and JSON body. The published schemas allow extra
  * properties for forward compatibility. This validator forbids them, so an undocumented field is a violation.
  */
 public final class OpenApiContract {
-    /** The cluster's API. */
-    public static final OpenApiContract CLUSTER = new OpenApiContract("/org/steelworks/ops/node/http/openapi.json");
-
     private static final String LOCATION = "urn:steelworks:openapi";
 
     private final ObjectMapper json = new ObjectMapper();

@@ -1,4 +1,4 @@
-package org.steelworks.ops.node.http;
+package org.steelworks.ops.platform.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.charset.StandardCharsets;
@@ -6,15 +6,10 @@ import org.apache.pekko.http.javadsl.model.ContentType;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.MediaTypes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 
 /** Builds HTTP responses with the standard headers. */
 public final class Responses {
-    private static final ContentType PROBLEM = MediaTypes.applicationWithFixedCharset(
-                    "problem+json", org.apache.pekko.http.javadsl.model.HttpCharsets.UTF_8)
-            .toContentType();
-
     private Responses() {}
 
     public static HttpResponse json(int status, JsonNode body) {
@@ -31,14 +26,5 @@ public final class Responses {
                 .withStatus(status)
                 .withEntity(HttpEntities.create(type, body))
                 .addHeader(RawHeader.create("Cache-Control", "no-store"));
-    }
-
-    static HttpResponse problem(Problem problem, String instance, String requestId) {
-        byte[] body = problem.json(instance, requestId).toString().getBytes(StandardCharsets.UTF_8);
-        HttpResponse response = bytes(problem.status(), PROBLEM, body);
-        if (problem.status() == 401) {
-            return response.addHeader(RawHeader.create("WWW-Authenticate", "Bearer realm=\"steelworks\""));
-        }
-        return problem.status() == 503 ? response.addHeader(RawHeader.create("Retry-After", "5")) : response;
     }
 }

@@ -8,8 +8,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.ops.testkit.OpenApiContract;
 
 class OpenApiContractTest {
+    private static final OpenApiContract CLUSTER = new OpenApiContract("/org/steelworks/ops/node/http/openapi.json");
+
     private static final String JSON = "application/json";
 
     @ParameterizedTest
@@ -26,14 +29,13 @@ class OpenApiContractTest {
                     /api/v1/status | 200 | {"workers": [], "jobs": [], "members": [{"address": "a", "roles": [], "status": "up", "nested": 1}]} | nested
                     """)
     void shouldReportAResponseThatDiffersFromTheDocument(String path, int status, String body, String expected) {
-        assertThat(OpenApiContract.CLUSTER.violations("GET", path, status, JSON, body))
+        assertThat(CLUSTER.violations("GET", path, status, JSON, body))
                 .anyMatch(violation -> violation.contains(expected));
     }
 
     @Test
     void shouldAcceptADocumentedResponse() {
-        assertThat(OpenApiContract.CLUSTER.violations(
-                        "GET", "/readyz", 200, JSON, "{\"ready\": true, \"problems\": []}"))
+        assertThat(CLUSTER.violations("GET", "/readyz", 200, JSON, "{\"ready\": true, \"problems\": []}"))
                 .isEmpty();
     }
 
