@@ -28,7 +28,7 @@ import org.steelworks.core.job.RunLauncher;
 import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.ops.run.folder.FolderLock;
 
-/** A run's {@code audits.json}. While the run is active, only the thread of {@link RunFiles} changes it. */
+/** A run's {@code audits.json}. While the run is active, only its {@link RunIoThread} changes it. */
 public final class AuditFile {
     public static final String FILE = "audits.json";
 

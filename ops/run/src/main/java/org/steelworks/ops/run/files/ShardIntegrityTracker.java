@@ -30,7 +30,7 @@ import org.steelworks.ops.run.folder.RunFolder;
 /**
  * Tracks which of a run's steps are known to come from intact shards. It chooses the next shard for the background
  * check, protects a fallback checkpoint, and determines how far the run must roll back after damage. Confined to the
- * thread of {@link RunFiles}.
+ * {@link RunIoThread}.
  */
 public final class ShardIntegrityTracker {
     public static final String FILE = "shard-checks.json";
