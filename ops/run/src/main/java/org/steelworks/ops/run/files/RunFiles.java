@@ -310,7 +310,8 @@ public final class RunFiles implements RunStorage {
     private <T> CompletionStage<T> submitReplicated(Callable<T> work) {
         return io.submit(work).thenCompose(result -> {
             CompletableFuture<T> copied = new CompletableFuture<>();
-            if (!io.run(() -> gate.whenReplicated(false, () -> copied.complete(result)))) {
+            if (!io.run(
+                    () -> gate.whenReplicated(false, () -> copied.complete(result)), copied::completeExceptionally)) {
                 copied.complete(result);
             }
             return copied;

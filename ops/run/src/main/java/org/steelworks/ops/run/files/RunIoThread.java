@@ -49,15 +49,20 @@ final class RunIoThread {
 
     /** Queues work whose failure is fatal. Returns false after {@link #shutDown}. */
     boolean run(Work work) {
+        return run(work, error -> {});
+    }
+
+    /** @param onFatalError receives the error if the work fails or is skipped */
+    boolean run(Work work, Consumer<Throwable> onFatalError) {
         try {
-            executor.execute(() -> guarded(work));
+            executor.execute(() -> guarded(work, onFatalError));
             return true;
         } catch (RejectedExecutionException closedAlready) {
             return false;
         }
     }
 
-    private void guarded(Work work) {
+    private void guarded(Work work, Consumer<Throwable> onFatalError) {
         if (fatalError == null) {
             try {
                 work.run();
@@ -68,13 +73,14 @@ final class RunIoThread {
         }
         if (fatalError != null) {
             failWaiters.accept(fatalError);
+            onFatalError.accept(fatalError);
         }
     }
 
-    /** Like {@link #run}, for work with a result. The result fails after {@link #shutDown}. */
+    /** Like {@link #run}, for work with a result. The result fails after a fatal error or {@link #shutDown}. */
     <T> CompletionStage<T> runFor(Request<T> request) {
         CompletableFuture<T> done = new CompletableFuture<>();
-        if (!run(() -> request.begin(done))) {
+        if (!run(() -> request.begin(done), done::completeExceptionally)) {
             done.completeExceptionally(new IOException("the files of run " + folder.run() + " are closed"));
         }
         return done;

@@ -489,6 +489,15 @@ class RunFilesTest {
         assertThat(failureMessage(current.record(List.of(step(1))))).contains("a newer one owns the run");
     }
 
+    @Test
+    void shouldFailStepsThatArriveAfterAFatalError() throws Exception {
+        RunFiles files = open(6);
+        Files.writeString(folder.resolve("D/run.lock"), String.format("%020d%n", 7));
+        files.flush();
+
+        assertThat(failureMessage(files.record(List.of(step(1))))).contains("a newer one owns the run");
+    }
+
     private static final ReplyKey KEY = new ReplyKey(1, new Digest128(1, 2));
 
     private static List<String> texts(CompletionStage<RunStorage.Replies> replies) throws Exception {
