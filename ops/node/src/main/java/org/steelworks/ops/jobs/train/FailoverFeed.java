@@ -35,6 +35,10 @@ final class FailoverFeed implements RunFeed {
         source = newSource;
     }
 
+    ActorRef<RunFeeder.Command> feeder() {
+        return feeder;
+    }
+
     RunFeeder.Source source() {
         return source;
     }
