@@ -3,6 +3,7 @@ package org.steelworks.core.reward;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.steelworks.core.reward.ProgramThread.Activity;
@@ -10,7 +11,10 @@ import org.steelworks.core.reward.ProgramThread.Activity;
 /**
  * Tells whether a program has handled every line that it was sent. There are two proofs. Its main thread is blocked in a
  * read of the input, or all its threads rest at the same time and one of them waits for the input. Waiting for the input
- * is no proof by itself, because an event loop or a reader thread does so while the program works. Not thread-safe.
+ * is no proof by itself, because an event loop or a reader thread does so while the program works.
+ *
+ * <p>This class reads {@code /proc}, and remembers what it has seen. {@link InputWaitRule} judges the second proof. Not
+ * thread-safe.
  */
 final class InputWait {
     enum State {
@@ -67,28 +71,16 @@ final class InputWait {
         if (isLaunching) {
             launched = threads.stream().map(ProgramThread::pid).collect(Collectors.toSet());
         }
-        List<ProgramThread> listeners =
-                threads.stream().filter(ProgramThread::listens).toList();
-        hasListened |= !listeners.isEmpty();
-        for (ProgramThread listener : listeners) {
-            if (isMainReader(listener)) {
-                reader = listener.task();
-                return State.WAITING;
-            }
+        hasListened |= threads.stream().anyMatch(ProgramThread::listens);
+        Optional<ProgramThread> mainReader =
+                threads.stream().filter(this::isMainReader).findFirst();
+        if (mainReader.isPresent()) {
+            reader = mainReader.get().task();
+            return State.WAITING;
         }
-        if (any(threads, Activity.RUNNING)) {
-            return State.BUSY;
-        }
-        if (listeners.isEmpty()) {
-            return hasListened || !any(threads, Activity.UNKNOWN) ? State.BUSY : State.UNKNOWN;
-        }
-        if (!listeners.stream().allMatch(listener -> launched.contains(listener.pid()))) {
-            return readsInMainThread() ? State.INPUT_TAKEN : State.UNKNOWN;
-        }
-        if (readsInMainThread() || !threads.stream().allMatch(ProgramThread::rests)) {
-            return State.UNKNOWN;
-        }
-        return restTogether(threads) ? State.WAITING : State.BUSY;
+        State seen =
+                InputWaitRule.decide(threads, new InputWaitRule.History(launched, hasListened, readsInMainThread()));
+        return seen == State.WAITING && !restTogether(threads) ? State.BUSY : seen;
     }
 
     /** A process that only forwards the input, such as {@code tee} or {@code docker run}, does not count. */
@@ -108,9 +100,5 @@ final class InputWait {
 
     private static List<String> blockCounts(List<ProgramThread> threads) {
         return threads.stream().map(ProgramThread::blockCount).toList();
-    }
-
-    private static boolean any(List<ProgramThread> threads, Activity activity) {
-        return threads.stream().anyMatch(thread -> thread.activity() == activity);
     }
 }
