@@ -13,7 +13,7 @@ import org.steelworks.core.halving.HalvingRule;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.cli.client.ApiClient;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.run.curves.MetricsHistory;
+import org.steelworks.ops.run.curves.MetricsIndex;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.files.ReasonJson;
 import org.steelworks.ops.run.files.RunEnd;
@@ -51,9 +51,9 @@ record ComparedRuns(
                     trust,
                     TrustText.warning(run, trust),
                     HalvingRule.droppedIn(ReasonJson.read(lastEvent))));
-            MetricsHistory history = new MetricsHistory(run.resolve("metrics.jsonl"));
-            history.refresh();
-            steps.add(history.points());
+            MetricsIndex index = new MetricsIndex(run.resolve("metrics.jsonl"));
+            index.refresh();
+            steps.add(index.steps(0));
         }
         return new ComparedRuns(runs.stream().map(Path::toString).toList(), steps, comparison, standings);
     }

@@ -10,7 +10,7 @@ import org.steelworks.core.job.LeadingMetric;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.ops.run.curves.MetricNames;
-import org.steelworks.ops.run.curves.MetricsHistory;
+import org.steelworks.ops.run.curves.MetricsIndex;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 
@@ -19,14 +19,14 @@ final class ResultReporter {
     private static final long INTERVAL_NS = 2_000_000_000L;
 
     private final RunRequest request;
-    private final MetricsHistory history;
+    private final MetricsIndex index;
     private JobView.Results reported = JobView.Results.NONE;
     private boolean ownsFolder;
     private long readNs = System.nanoTime() - INTERVAL_NS;
 
     private ResultReporter(RunRequest request) {
         this.request = request;
-        this.history = new MetricsHistory(request.dir().resolve("metrics.jsonl"));
+        this.index = new MetricsIndex(request.dir().resolve("metrics.jsonl"));
     }
 
     static Behavior<RunUpdate> create(RunRequest request) {
@@ -51,8 +51,8 @@ final class ResultReporter {
     }
 
     private void report() throws IOException {
-        history.refresh();
-        List<StepMetrics> steps = history.latest();
+        index.refresh();
+        List<StepMetrics> steps = index.lastSteps();
         String leading = MetricNames.ofAll(List.of(steps)).get(0);
         LeadingMetric loss = last(steps, MetricNames.LOSS);
         JobView.Results results = new JobView.Results(

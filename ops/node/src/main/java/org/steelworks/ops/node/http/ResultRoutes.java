@@ -21,6 +21,7 @@ import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.platform.http.Responses;
 import org.steelworks.ops.run.curves.MetricsInForce;
+import org.steelworks.ops.run.curves.MetricsIndex;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 import org.steelworks.ops.run.history.RecipeColumns;
@@ -29,9 +30,6 @@ import org.steelworks.ops.run.scores.ScoresFile;
 
 /** Routes that serve a run's metrics, scores and recipe. */
 record ResultRoutes(JobClient jobs, RunCurves curves, Executor blocking) {
-    /** The number of steps up to which a response of points has them all. */
-    private static final int MAX_EXACT_POINTS = 2048;
-
     private interface Reader {
         HttpResponse read(JobView job) throws IOException;
     }
@@ -51,19 +49,14 @@ record ResultRoutes(JobClient jobs, RunCurves curves, Executor blocking) {
     private CompletionStage<HttpResponse> points(Call call) {
         long after = call.longQueryParameter("after", 0, 0, Long.MAX_VALUE);
         return read(call, job -> {
-            List<StepMetrics> all = curves.points(job);
-            List<StepMetrics> points =
-                    all.stream().filter(point -> point.step() > after).toList();
+            List<StepMetrics> points = Files.isSymbolicLink(Path.of(job.dir(), RunFileReader.METRICS))
+                    ? List.of()
+                    : curves.index(job).steps(after);
             long steps = points.isEmpty()
                     ? 0
-                    : all.get(all.size() - 1).step()
-                            - Math.max(after, all.get(0).step() - 1);
-            if (points.size() < steps && steps <= MAX_EXACT_POINTS) {
-                try (Stream<StepMetrics> exact = steps(job, after)) {
-                    points = exact.toList();
-                }
-            }
-            ObjectNode body = body(job).put("downsampled", steps > MAX_EXACT_POINTS && points.size() < steps);
+                    : points.get(points.size() - 1).step() - points.get(0).step() + 1;
+            ObjectNode body =
+                    body(job).put("downsampled", steps > MetricsIndex.MAX_EXACT_STEPS && points.size() < steps);
             points.stream().map(StepMetricsJson::object).forEach(body.putArray("points")::add);
             return Responses.json(200, body);
         });

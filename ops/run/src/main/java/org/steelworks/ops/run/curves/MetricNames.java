@@ -120,6 +120,10 @@ public final class MetricNames {
         return name.contains(REWARD) || name.equals(TOKENS_PER_SECOND);
     }
 
+    static boolean isSafe(String name) {
+        return SAFE_NAME.matcher(name).matches();
+    }
+
     public static boolean isMain(String name) {
         return MAIN.contains(name) || rewardName(name).isPresent();
     }
@@ -150,7 +154,7 @@ public final class MetricNames {
                         names.add(name);
                     }
                 }));
-        List<String> safe = names.stream().filter(SAFE_NAME.asMatchPredicate()).toList();
+        List<String> safe = names.stream().filter(MetricNames::isSafe).toList();
         return Stream.of(
                         Stream.of(REWARD, StepMetricsJson.VALIDATION_REWARD).filter(names::contains),
                         safe.stream().filter(name -> rewardName(name).isPresent()),

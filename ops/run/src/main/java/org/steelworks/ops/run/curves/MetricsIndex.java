@@ -2,6 +2,7 @@ package org.steelworks.ops.run.curves;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -9,7 +10,11 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import org.steelworks.checkpoint.ledger.Bookmark;
 import org.steelworks.checkpoint.store.DirectoryStore;
@@ -19,6 +24,9 @@ import org.steelworks.checkpoint.store.DirectoryStore;
  * bounded number of blocks, and reads the lines of a short range from the file. Blocks on disk I/O. Thread-safe.
  */
 public final class MetricsIndex {
+    /** Up to this number, {@link #steps} leaves out no step. */
+    public static final int MAX_EXACT_STEPS = 2048;
+
     private static final int MAX_BLOCKS = 1024;
 
     /** A range with more lines is drawn from its blocks, unless it has very few of them. */
@@ -217,6 +225,70 @@ public final class MetricsIndex {
             points.put(name, curve);
         }
         return new Curves(stepsPerInterval, points);
+    }
+
+    /**
+     * Returns the exact lines of the steps after a given one. Of many steps, it returns a bounded number: the first, the
+     * {@link #lastSteps}, and those at which a metric has its lowest or highest value in an interval.
+     */
+    public synchronized List<StepMetrics> steps(long after) throws IOException {
+        Set<String> names = latest().values().keySet();
+        int intervals = Math.max(1, MAX_EXACT_STEPS / Math.max(1, names.size()));
+        Window window = new Window(CurveAxis.STEP, (double) after, Double.POSITIVE_INFINITY, intervals);
+        List<StepBlock> inside = blocks.stream()
+                .filter(block -> block.after(CurveAxis.STEP) > after)
+                .toList();
+        if (Math.round(inside.stream()
+                        .mapToDouble(block -> linesInside(block, window))
+                        .sum())
+                <= MAX_EXACT_STEPS) {
+            return exactLines(inside, step -> step > after);
+        }
+        NavigableSet<Long> chosen = stepsOfLastValues();
+        chosen.add(Math.max(after + 1, firstStep()));
+        curves(window, names).points().values().forEach(curve -> curve.forEach(point -> chosen.add(point.step())));
+        return exactLines(chosen.tailSet(after, false));
+    }
+
+    /** Returns the exact lines that hold each metric's last value, such as the newest step and the newest validated one. */
+    public synchronized List<StepMetrics> lastSteps() throws IOException {
+        return exactLines(stepsOfLastValues());
+    }
+
+    private NavigableSet<Long> stepsOfLastValues() {
+        NavigableSet<Long> steps = new TreeSet<>();
+        for (StepBlock all : StepBlock.merged(blocks, MAX_BLOCKS)) {
+            for (int column = 1; column < line.names().size(); column++) {
+                if (all.has(column)) {
+                    // The validation of the initial weights is in the line of the first step.
+                    steps.add(Math.max(all.lastStep(column), firstStep()));
+                }
+            }
+        }
+        return steps;
+    }
+
+    private long firstStep() {
+        return blocks.get(0).firstStep();
+    }
+
+    private List<StepMetrics> exactLines(NavigableSet<Long> steps) throws IOException {
+        return exactLines(blocks.stream().filter(block -> block.hasAny(steps)).toList(), steps::contains);
+    }
+
+    /** Reads lines from the file, because the blocks hold neither whole lines nor the last bits of a value. */
+    private List<StepMetrics> exactLines(List<StepBlock> where, LongPredicate wanted) throws IOException {
+        List<StepMetrics> steps = new ArrayList<>();
+        MetricsTail part = new MetricsTail(file);
+        for (StepBlock block : Files.isRegularFile(file) ? where : List.<StepBlock>of()) {
+            part.readRange(block.start(), block.end(), text -> {
+                long step = StepMetricsJson.step(text);
+                if (wanted.test(step) && rewinds.isInForce(part.position(), step)) {
+                    steps.add(StepMetricsJson.parse(text));
+                }
+            });
+        }
+        return steps;
     }
 
     /** Returns a metric's best finite value in the whole run, or empty if it has none. */

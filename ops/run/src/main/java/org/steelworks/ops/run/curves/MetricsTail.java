@@ -106,7 +106,7 @@ public final class MetricsTail {
     }
 
     private void read(FileChannel channel, long limit, LineConsumer consumer) throws IOException {
-        ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
+        ByteBuffer buffer = ByteBuffer.allocate((int) Math.max(PROBE_BYTES, Math.min(READ_BYTES, limit - position)));
         while (channel.read(buffer, position + buffer.position()) > 0) {
             // The file is ASCII. Searching a string is vectorized, unlike a loop over bytes.
             String text = new String(buffer.array(), 0, buffer.position(), StandardCharsets.ISO_8859_1);

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.TreeMap;
 
 /**
@@ -84,6 +85,16 @@ final class StepBlock {
 
     double[] after() {
         return Arrays.copyOfRange(cells, AFTER, HEADER);
+    }
+
+    long firstStep() {
+        return (long) before(CurveAxis.STEP) + 1;
+    }
+
+    /** Whether one of the steps lies between this block's first and last. */
+    boolean hasAny(NavigableSet<Long> steps) {
+        Long next = steps.ceiling(firstStep());
+        return next != null && next <= (long) after(CurveAxis.STEP);
     }
 
     /** Interpolates a step's position, as if all steps of the block were alike. */
@@ -169,6 +180,11 @@ final class StepBlock {
     boolean has(int column) {
         int at = HEADER + column * COLUMN;
         return at < cells.length && cells[at + LAST_STEP] > 0;
+    }
+
+    /** The step of a metric's last value. */
+    long lastStep(int column) {
+        return (long) cells[HEADER + column * COLUMN + LAST_STEP] - 1;
     }
 
     double last(int column) {

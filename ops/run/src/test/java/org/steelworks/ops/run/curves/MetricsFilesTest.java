@@ -45,23 +45,68 @@ class MetricsFilesTest {
                 file, StepMetricsJson.object(step(step)) + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     }
 
+    private void plot() throws IOException {
+        new PlotSink(file, folder.resolve("plots"), Clock.systemUTC()).finish();
+    }
+
+    private MetricsIndex index() throws IOException {
+        MetricsIndex index = new MetricsIndex(file);
+        index.refresh();
+        return index;
+    }
+
+    @Test
+    void shouldPlotASpikeOfOneStepInALongRun() throws IOException {
+        SampleSteps.write(folder, 10_000, step -> Map.of("loss", step == 5_004 ? 10.0 : 2.0));
+        plot();
+
+        // The axis goes from 2 to 10, and the spike is at its top, in the middle of the run.
+        assertThat(folder.resolve("plots/loss.svg")).content().contains("L344.2 14.0L");
+    }
+
+    @Test
+    void shouldKeepTheSpikeOfEachMetricAmongTheStepsOfALongRun() throws IOException {
+        SampleSteps.write(
+                folder, 10_000, step -> Map.of("loss", step == 5_004 ? 10.0 : 2.0, "mfu", step == 5_006 ? 0.1 : 0.3));
+
+        assertThat(index().steps(0))
+                .hasSizeLessThan(MetricsIndex.MAX_EXACT_STEPS)
+                .contains(
+                        SampleSteps.of(5_004, Map.of("loss", 10.0, "mfu", 0.3)),
+                        SampleSteps.of(5_006, Map.of("loss", 2.0, "mfu", 0.1)));
+    }
+
+    @Test
+    void shouldReturnTheExactLinesOfTheLastValues() throws IOException {
+        assertThat(index().lastSteps()).isEmpty();
+        SampleSteps.write(folder, 3000, step -> step == 1 ? Map.of("validation_loss_before", 7.0) : Map.of());
+        assertThat(index().lastSteps()).extracting(StepMetrics::step).containsExactly(1L, 3000L);
+
+        SampleSteps.append(folder, 3001, Map.of("validation_loss", 1 / 3.0));
+        SampleSteps.append(folder, 3002, Map.of("validation_loss", 9.0));
+        append(3002);
+        assertThat(index().lastSteps())
+                .containsExactly(SampleSteps.of(3001, Map.of("validation_loss", 1 / 3.0)), step(3002));
+    }
+
     @Test
     void shouldResumeReadingMetricsFromTheSavedOffset() throws IOException {
         for (int i = 1; i <= 4000; i++) {
             append(i);
         }
-        MetricsHistory uninterrupted = new MetricsHistory(file);
+        MetricsIndex uninterrupted = new MetricsIndex(file);
         uninterrupted.refresh();
         uninterrupted.saveBookmark();
         Files.writeString(file, "?", StandardOpenOption.WRITE);
         for (int i = 4001; i <= 4200; i++) {
             append(i);
         }
-        MetricsHistory resumed = new MetricsHistory(file);
+        MetricsIndex resumed = new MetricsIndex(file);
         resumed.refresh();
         uninterrupted.refresh();
 
-        assertThat(resumed.points()).startsWith(step(1)).isEqualTo(uninterrupted.points());
+        assertThat(resumed.best("tokens_total").orElseThrow().step()).isEqualTo(1);
+        assertThat(resumed.steps(0)).endsWith(step(4200)).isEqualTo(uninterrupted.steps(0));
     }
 
     @Test
@@ -100,10 +145,10 @@ class MetricsFilesTest {
             SampleSteps.append(folder, i, Map.of("validation_loss", 1.0));
         }
         SampleSteps.append(folder, 3, Map.of("chapter", 2.0));
-        MetricsHistory history = new MetricsHistory(file);
-        history.refresh();
+        MetricsIndex index = new MetricsIndex(file);
+        index.refresh();
 
-        assertThat(history.points())
+        assertThat(index.steps(0))
                 .extracting(StepMetrics::step, StepMetrics::chapter)
                 .containsExactly(tuple(1L, 1L), tuple(2L, 1L), tuple(3L, 2L));
     }
@@ -137,23 +182,26 @@ class MetricsFilesTest {
 
     @Test
     void shouldExportAValidationThatAResumeFillsIn() throws IOException {
-        MetricsHistory history = new MetricsHistory(file);
+        MetricsIndex index = new MetricsIndex(file);
         Files.writeString(file, "{\"step\":1,\"validation_loss\":null}  \n");
-        history.refresh();
+        index.refresh();
         assertThat(exportToTensorBoard().step()).isZero();
 
         Files.writeString(file, "{\"step\":1,\"validation_loss\":1.25  }\n");
-        history.refresh();
+        index.refresh();
         assertThat(exportToTensorBoard().step()).isEqualTo(1);
-        assertThat(history.points()).containsExactly(new StepMetrics(1, Map.of("validation_loss", 1.25)));
+        assertThat(index.steps(0)).containsExactly(new StepMetrics(1, Map.of("validation_loss", 1.25)));
     }
 
     @Test
     void shouldPlotEveryMetricWithASafeName() throws IOException {
-        RunPlots.write(
-                folder.resolve("plots"),
-                List.of(new StepMetrics(1, Map.of("novel", 1.0, "validation_reward_before", 0.5, "../up", 1.0))));
+        SampleSteps.append(
+                folder, 1, Map.of("novel", 1.0, "validation_reward_before", 0.5, "../up", 1.0, "unknown", Double.NaN));
+        SampleSteps.append(folder, 2, Map.of("novel", Double.NaN));
+        plot();
 
+        assertThat(folder.resolve("plots/unknown.svg")).doesNotExist();
+        assertThat(folder.resolve("plots/data_wait.svg")).doesNotExist();
         assertThat(folder.resolve("plots/novel.svg")).exists();
         assertThat(folder.resolve("plots/validation_reward.svg")).content().contains("<title>0: 0.5000");
         assertThat(folder.resolve("up.svg")).doesNotExist();
@@ -190,46 +238,45 @@ class MetricsFilesTest {
             Files.writeString(file, StepMetricsJson.object(validated) + "\n", StandardOpenOption.APPEND);
             append(i + 1);
         }
-        MetricsHistory history = new MetricsHistory(file);
-        history.refresh();
+        MetricsIndex index = new MetricsIndex(file);
+        index.refresh();
 
-        assertThat(history.points())
+        assertThat(index.steps(0))
                 .filteredOn(point -> point.has("validation_loss"))
                 .extracting(StepMetrics::step, point -> point.value("validation_loss"))
                 .containsExactly(tuple(3002L, 3.002), tuple(3004L, 3.004));
-        assertThat(history.points()).extracting(StepMetrics::step).isSorted();
-        RunPlots.write(folder.resolve("plots"), history.points());
+        assertThat(index.steps(0)).extracting(StepMetrics::step).isSorted();
+        plot();
         assertThat(folder.resolve("plots/validation_loss.svg")).content().contains("validation loss over steps");
     }
 
     @Test
     void shouldDownsampleLongCurvesAndKeepTheNewestStep() throws Exception {
-        MetricsHistory history = new MetricsHistory(file);
-        history.refresh();
-        assertThat(history.points()).isEmpty();
+        MetricsIndex index = new MetricsIndex(file);
+        index.refresh();
+        assertThat(index.steps(0)).isEmpty();
         for (int i = 1; i <= 5000; i++) {
             append(i);
             if (i == 700) {
-                history.refresh();
-                assertThat(history.points()).hasSize(700);
+                index.refresh();
+                assertThat(index.steps(0)).hasSize(700);
             }
         }
         Files.writeString(file, "{\"step\":5001,", StandardOpenOption.APPEND);
 
-        history.refresh();
+        index.refresh();
 
-        List<StepMetrics> points = history.points();
-        assertThat(points).hasSizeBetween(1024, 2049);
+        List<StepMetrics> points = index.steps(0);
+        assertThat(points).hasSizeBetween(200, MetricsIndex.MAX_EXACT_STEPS);
         assertThat(points.get(0).step()).isEqualTo(1);
-        assertThat(points.get(1).step()).isEqualTo(5);
         assertThat(points.get(points.size() - 1).step()).isEqualTo(5000);
         assertThat(points).allSatisfy(point -> assertThat(point.value("loss")).isEqualTo(10.0 / point.step()));
         Files.writeString(file, "5001}\n", StandardOpenOption.APPEND);
-        history.refresh();
-        assertThat(history.points())
-                .extracting(StepMetrics::step)
-                .contains(4997L)
-                .doesNotContain(5001L);
+        index.refresh();
+        assertThat(index.steps(0)).endsWith(step(5000));
+        assertThat(index.steps(5000 - MetricsIndex.MAX_EXACT_STEPS)).hasSize(MetricsIndex.MAX_EXACT_STEPS);
+        assertThat(index.steps(1001)).startsWith(step(1002));
+        assertThat(index.steps(5000)).isEmpty();
     }
 
     @Test
@@ -249,7 +296,10 @@ class MetricsFilesTest {
 
     @Test
     void shouldDrawCurvesWithRoundTicksInsideTheirFrame() throws Exception {
-        RunPlots.write(folder.resolve("plots"), List.of(step(1), step(2), step(4), step(5)));
+        for (long step : new long[] {1, 2, 4, 5}) {
+            append(step);
+        }
+        plot();
         assertThat(folder.resolve("plots/validation_loss.svg")).doesNotExist();
 
         Document svg = DocumentBuilderFactory.newInstance()
