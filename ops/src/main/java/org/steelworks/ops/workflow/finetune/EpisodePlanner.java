@@ -139,7 +139,7 @@ final class EpisodePlanner {
     SamplingPlanner.Choice chooseLength(RecipeDraft draft, FinetuneRule rule, IntSummaryStatistics prompts, boolean nf4)
             throws IOException {
         RecipeDraft sized = (nf4 ? StepCosts.withAdapter(draft, reader.request(), true) : draft)
-                .with("grpo.prompt_tokens", rule.maxLength());
+                .with("grpo.prompt_tokens", rule.shapes().maxLength());
         int turns = reader.read(sized.with("grpo.new_tokens", 1))
                 .training()
                 .objective()
@@ -147,8 +147,8 @@ final class EpisodePlanner {
                 .feedback()
                 .environment()
                 .turns();
-        int newTokens =
-                EpisodeLengthRule.trialTokens(turns, Math.max(1, rule.model().contextLength() - rule.maxLength()));
+        int newTokens = EpisodeLengthRule.trialTokens(
+                turns, Math.max(1, rule.model().contextLength() - rule.shapes().maxLength()));
         RunSpec.Training run =
                 reader.read(sized.with("grpo.new_tokens", newTokens)).training();
         List<String> typical = List.of();

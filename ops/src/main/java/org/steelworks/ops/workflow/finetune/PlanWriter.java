@@ -42,7 +42,7 @@ record PlanWriter(
                 .with("train.optimizer.weight_decay", FinetuneDefaults.WEIGHT_DECAY)
                 .with("train.optimizer.grad_clip", FinetuneDefaults.GRAD_CLIP);
         RunSpec.Training run = reader.read(chosen).training();
-        FinetuneRule.StepConfig shape = choice.shape().withBatchOf(run);
+        StepConfig shape = choice.shape().withBatchOf(run);
         long steps = run.train().steps() > 0
                 ? run.train().steps()
                 : rule.steps(shape, run.examples().epochs());

@@ -204,7 +204,7 @@ final class Planner {
         }
         requireDisk(reader.read(costs.draftForShape(choice.shape())).training());
         describeGpus(costs, choice.shape());
-        choice.reasons().forEach(log);
+        FinetuneWording.reasons(rule, choice).forEach(log);
         UntrainedTokens.warning(initialRecipe.training())
                 .ifPresent(warning -> log.accept("warning: " + warning.text()));
         if (!local) {
@@ -219,7 +219,7 @@ final class Planner {
             log.accept("Your settings replace these choices: " + String.join(", ", replacing));
         }
         if (!request.setsLength()) {
-            choice.timeWarnings().forEach(log);
+            FinetuneWording.timeWarnings(choice).forEach(log);
         }
         new PlanWriter(reader, costs, local, results, clock, log)
                 .write(rule, choice, startupSeconds, trials.answerSeconds());
@@ -238,7 +238,7 @@ final class Planner {
         }
     }
 
-    private void describeGpus(StepCosts costs, FinetuneRule.StepConfig shape) {
+    private void describeGpus(StepCosts costs, StepConfig shape) {
         if (hardware.hasGpus()) {
             RunSpec.Training run = reader.read(costs.draftForShape(shape)).training();
             int used = costs.workers(run);
@@ -445,7 +445,7 @@ final class Planner {
         }
         SamplingPlanner sampling = new SamplingPlanner(reader, trials, rule.quantizes(costsOfShortAnswers()));
         if (kind.readsPromptsOnly()) {
-            apply(sampling.forRewards(draft, rule.maxLength(), lengths));
+            apply(sampling.forRewards(draft, rule.shapes().maxLength(), lengths));
         } else {
             int contextLength = rule.model().contextLength();
             SamplingPlanner.Choice choice = sampling.forStudent(draft, contextLength, barePrompts);

@@ -36,8 +36,8 @@ final class StepCosts implements FinetuneRule.Machine {
     private final RunKind kind;
     private final int layers;
     private final int cpuWorkers;
-    private final Map<FinetuneRule.StepConfig, Double> stepSecondsCache = new HashMap<>();
-    private final Map<FinetuneRule.StepConfig, Integer> workersCache = new HashMap<>();
+    private final Map<StepConfig, Double> stepSecondsCache = new HashMap<>();
+    private final Map<StepConfig, Integer> workersCache = new HashMap<>();
 
     /** @param probeOverrides recipe overrides that apply only while measuring */
     StepCosts(
@@ -66,12 +66,12 @@ final class StepCosts implements FinetuneRule.Machine {
     }
 
     /** Applies the shape to the draft, with the number of workers that is fastest. */
-    RecipeDraft draftForShape(FinetuneRule.StepConfig shape) {
+    RecipeDraft draftForShape(StepConfig shape) {
         return draftForShape(shape, workersCache.computeIfAbsent(shape, this::fastestWorkers));
     }
 
     /** A machine's GPUs share its memory bandwidth, so fewer of them may be faster than all. */
-    private int fastestWorkers(FinetuneRule.StepConfig shape) {
+    private int fastestWorkers(StepConfig shape) {
         int most = mostWorkers(shape);
         int onMachine = Math.min(most, Integer.highestOneBit(machineGpus()));
         if (!hardware.hasGpus() || onMachine < 2 || reader.request().sets("cluster.workers")) {
@@ -98,12 +98,12 @@ final class StepCosts implements FinetuneRule.Machine {
     }
 
     /** Whether more workers would fit, but would make a step slower. */
-    boolean isLimitedByHost(FinetuneRule.StepConfig shape) {
+    boolean isLimitedByHost(StepConfig shape) {
         return fastestWorkers(shape) < mostWorkers(shape);
     }
 
     /** Returns as many workers as the batch and the memory allow. */
-    private int mostWorkers(FinetuneRule.StepConfig shape) {
+    private int mostWorkers(StepConfig shape) {
         int microBatches = shape.rows() / shape.microBatch();
         // a cluster may get more workers later
         int localWorkers =
@@ -115,7 +115,7 @@ final class StepCosts implements FinetuneRule.Machine {
         return workers;
     }
 
-    private RecipeDraft draftForShape(FinetuneRule.StepConfig shape, int workers) {
+    private RecipeDraft draftForShape(StepConfig shape, int workers) {
         RecipeDraft draftForShape = draft;
         if (kind.readsPromptsOnly()) {
             draftForShape = draftForShape.with("grpo.prompt_tokens", shape.length());
@@ -158,7 +158,7 @@ final class StepCosts implements FinetuneRule.Machine {
     }
 
     @Override
-    public FinetuneRule.StepConfig withUserBatch(FinetuneRule.StepConfig shape) {
+    public StepConfig withUserBatch(StepConfig shape) {
         RecipeDraft complete = reader.complete(draftForShape(shape, 1));
         long rows = complete.count(BatchRule.GLOBAL_BATCH).orElse(shape.rows());
         long microBatch = complete.count(BatchRule.MICRO_BATCH).orElse(shape.microBatch());
@@ -166,7 +166,7 @@ final class StepCosts implements FinetuneRule.Machine {
     }
 
     @Override
-    public double stepSeconds(FinetuneRule.StepConfig shape) {
+    public double stepSeconds(StepConfig shape) {
         return stepSecondsCache.computeIfAbsent(shape, key -> {
             RunSpec.Training run =
                     reader.read(draftForShape(shape).withAll(probeOverrides)).training();
@@ -205,7 +205,7 @@ final class StepCosts implements FinetuneRule.Machine {
     }
 
     @Override
-    public Optional<MemoryShortage> shortage(FinetuneRule.StepConfig shape) {
+    public Optional<MemoryShortage> shortage(StepConfig shape) {
         return shortageOf(draftForShape(shape));
     }
 

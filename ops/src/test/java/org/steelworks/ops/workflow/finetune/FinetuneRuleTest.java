@@ -29,12 +29,12 @@ class FinetuneRuleTest {
         }
 
         @Override
-        public double stepSeconds(FinetuneRule.StepConfig stepConfig) {
+        public double stepSeconds(StepConfig stepConfig) {
             return stepConfig.rows() * stepConfig.length() / 200.0;
         }
 
         @Override
-        public Optional<MemoryShortage> shortage(FinetuneRule.StepConfig stepConfig) {
+        public Optional<MemoryShortage> shortage(StepConfig stepConfig) {
             return MemoryShortage.onHost(
                     (stepConfig.nf4() ? 1 : stepConfig.lora() ? 2 : 8) * GIB, memoryBytes, "this machine");
         }
@@ -67,21 +67,21 @@ class FinetuneRuleTest {
     /** Has memory for the given number of rows, or for four times as many with activation checkpointing. */
     private record RowLimit(int rows, int gpus) implements FinetuneRule.Machine {
         @Override
-        public double stepSeconds(FinetuneRule.StepConfig shape) {
+        public double stepSeconds(StepConfig shape) {
             return 5;
         }
 
         @Override
-        public Optional<MemoryShortage> shortage(FinetuneRule.StepConfig shape) {
+        public Optional<MemoryShortage> shortage(StepConfig shape) {
             boolean fits = shape.microBatch() <= rows * (shape.activationCheckpointing() ? 4 : 1);
             return MemoryShortage.onHost(fits ? 0 : 2 * GIB, GIB, "this machine");
         }
     }
 
     @ParameterizedTest
-    @CsvSource({"32, 0, 16, false", "2, 0, 8, true", "32, 2, 8, false"})
+    @CsvSource({"32, 0, 16, KEPT", "2, 0, 8, CHECKPOINTED", "32, 2, 8, KEPT"})
     void shouldPutManyExamplesWithALongSystemPromptIntoOneMicroBatch(
-            int rowLimit, int gpus, int microBatch, boolean checkpointing) {
+            int rowLimit, int gpus, int microBatch, StepConfig.Activations activations) {
         FinetuneRule.Data data =
                 new FinetuneRule.Data(RunKind.SFT, 5000, 200, Collections.nCopies(5000, 630), 5, 600, List.of());
 
@@ -89,7 +89,8 @@ class FinetuneRuleTest {
                 .choose(new RowLimit(rowLimit, gpus), 600, 20);
 
         assertThat(choice.shape())
-                .isEqualTo(new FinetuneRule.StepConfig(true, 630, 16, microBatch, false, checkpointing));
+                .isEqualTo(StepConfig.of(FinetuneRule.Method.LORA, 630, 16, microBatch)
+                        .withActivations(activations));
     }
 
     @ParameterizedTest
@@ -115,10 +116,10 @@ class FinetuneRuleTest {
 
         FinetuneRule.Choice choice = rule.choose(new Laptop(16 * GIB), 40, 20);
 
-        assertThat(choice.shape()).isEqualTo(new FinetuneRule.StepConfig(true, 300, 1, 1, false, false));
+        assertThat(choice.shape()).isEqualTo(StepConfig.of(FinetuneRule.Method.LORA, 300, 1, 1));
         assertThat(choice.learningRate()).isEqualTo(4e-5);
         assertThat(choice.steps()).isBetween(8L, 39L);
-        assertThat(choice.timeWarnings()).isEmpty();
+        assertThat(FinetuneWording.timeWarnings(choice)).isEmpty();
         assertThat(rule.validates(new ValidationPlan(3, 31, 1), choice.shape())).isFalse();
         assertThat(rule.validates(new ValidationPlan(3, 32, 1), choice.shape())).isTrue();
     }
@@ -161,7 +162,7 @@ class FinetuneRuleTest {
     void shouldSizeRolloutBatchesByTheMemoryOfTheGpus(int prompts, int gpus, int rowLimit, int rows, int microBatch) {
         FinetuneRule.Data data = new FinetuneRule.Data(RunKind.GRPO, prompts, 200, List.of(100), 5);
 
-        FinetuneRule.StepConfig shape = new FinetuneRule(SMALL, data, FinetuneRule.Method.LORA, false)
+        StepConfig shape = new FinetuneRule(SMALL, data, FinetuneRule.Method.LORA, false)
                 .choose(new RowLimit(rowLimit, gpus), 600, 20)
                 .shape();
 
@@ -170,7 +171,7 @@ class FinetuneRuleTest {
 
     @Test
     void shouldGiveEachCpuWorkerAMicroBatchOfTheSameStep() {
-        FinetuneRule.StepConfig shape = rule(SMALL, 10_000, List.of(40))
+        StepConfig shape = rule(SMALL, 10_000, List.of(40))
                 .choose(new Laptop(16 * GIB, 2), 600, 20)
                 .shape();
 
@@ -180,11 +181,13 @@ class FinetuneRuleTest {
 
     @Test
     void shouldEndEarlyWithFewExamples() {
-        FinetuneRule.Choice choice = rule(SMALL, 8, Collections.nCopies(8, 50)).choose(new Laptop(16 * GIB), 600, 20);
+        FinetuneRule rule = rule(SMALL, 8, Collections.nCopies(8, 50));
+
+        FinetuneRule.Choice choice = rule.choose(new Laptop(16 * GIB), 600, 20);
 
         // 3 epochs of 8 examples, 2 at a time
         assertThat(choice.steps()).isEqualTo(12);
-        assertThat(choice.reasons()).anyMatch(line -> line.contains("ends early"));
+        assertThat(FinetuneWording.reasons(rule, choice)).anyMatch(line -> line.contains("ends early"));
     }
 
     @Test
@@ -201,11 +204,13 @@ class FinetuneRuleTest {
     void shouldDropAndReportAnExampleLongerThanTheContext() {
         List<Integer> lengths = new ArrayList<>(Collections.nCopies(99, 100));
         lengths.add(5000);
+        FinetuneRule rule = rule(SMALL, 100, lengths);
 
-        FinetuneRule.Choice choice = rule(SMALL, 100, lengths).choose(new Laptop(16 * GIB), 600, 20);
+        FinetuneRule.Choice choice = rule.choose(new Laptop(16 * GIB), 600, 20);
 
         assertThat(choice.shape().length()).isLessThanOrEqualTo(512);
-        assertThat(choice.reasons()).anyMatch(line -> line.contains("1.0 %") && line.contains("context is 2,048"));
+        assertThat(FinetuneWording.reasons(rule, choice))
+                .anyMatch(line -> line.contains("1.0 %") && line.contains("context is 2,048"));
     }
 
     @Test
@@ -230,12 +235,11 @@ class FinetuneRuleTest {
         FinetuneRule rule = rule(SMALL, 1000, List.of(length));
         Laptop laptop = new Laptop(16 * GIB);
 
-        String warning = rule.choose(laptop, budgetSeconds, overheadSeconds)
-                .timeWarnings()
+        String warning = FinetuneWording.timeWarnings(rule.choose(laptop, budgetSeconds, overheadSeconds))
                 .get(0);
 
         int minutes = Integer.parseInt(warning.replaceAll(".*--minutes (\\d+).*", "$1"));
-        assertThat(rule.choose(laptop, 60.0 * minutes, overheadSeconds).timeWarnings())
+        assertThat(FinetuneWording.timeWarnings(rule.choose(laptop, 60.0 * minutes, overheadSeconds)))
                 .isEmpty();
     }
 
