@@ -1,5 +1,8 @@
 package org.steelworks.core.job;
 
+import org.steelworks.core.job.journal.JobJournal;
+import org.steelworks.core.job.journal.JournalLink;
+import org.steelworks.core.job.scheduler.JobSchedulerActor;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
@@ -36,8 +39,7 @@ import org.steelworks.core.witness.Witness;
 import org.steelworks.core.witness.WitnessLink;
 
 /**
- * Writes and opens a job journal, and prints figures for control_plane.py. It shares the scheduler's package, because it
- * uses {@link JournalLink}.
+ * Writes and opens a job journal, and prints figures for control_plane.py.
  *
  * <ul>
  *   <li>{@code submit NODE RECIPE JOBS} submits jobs to a scheduler without workers.
@@ -99,7 +101,7 @@ final class JournalHistory implements JournalSite {
     private void startScheduler() {
         JournalSchema.ensure(settings.database());
         scheduler = system.systemActorOf(
-                JobScheduler.create(
+                JobSchedulerActor.create(
                         settings,
                         new RecipeReader(JournalHistory::readModel),
                         request -> Behaviors.ignore(),

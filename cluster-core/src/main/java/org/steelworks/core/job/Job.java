@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -32,7 +33,7 @@ import org.steelworks.core.spec.RunKind;
  * @param overtaken see {@link Demand.Run#overtaken}
  * @param home the base of the job's paths. Null in a job of an earlier release, and on the node of a single command
  */
-record Job(
+public record Job(
         JobId id,
         long order,
         String name,
@@ -65,7 +66,8 @@ record Job(
         JobHome home) {
 
     /** See {@link RunKind#trains}. */
-    boolean isTraining() {
+    @JsonIgnore
+    public boolean isTraining() {
         return RunKind.ofJob(kind).trains();
     }
 
@@ -73,12 +75,12 @@ record Job(
      * Whether the job counts towards the limit on concurrent runs. A pipeline does not, so that it cannot block its own
      * stages.
      */
-    boolean countsAsRun() {
+    public boolean countsAsRun() {
         return RunKind.ofJob(kind) != RunKind.PIPELINE;
     }
 
     /** The command for the run of a job that is stopping. */
-    RunCommand.Stop stopCommand() {
+    public RunCommand.Stop stopCommand() {
         return new RunCommand.Stop(reason.is(ReasonCode.TIME_LIMIT) ? reason.summary() : Reason.NONE);
     }
 
@@ -89,17 +91,17 @@ record Job(
     }
 
     /** Whether the job computes on the devices of worker slots, with or without a grant. */
-    boolean needsDevices() {
+    public boolean needsDevices() {
         return countsAsRun() && RunKind.ofJob(kind) != RunKind.PREPARE;
     }
 
     /** Whether the job has succeeded, but its report has failed. */
-    boolean lacksReport() {
+    public boolean lacksReport() {
         return state == JobState.SUCCEEDED
                 && reason.items().stream().anyMatch(caveat -> caveat.is(ReasonCode.REPORT_MISSING));
     }
 
-    static Job of(JobEvent.Submitted event, long order) {
+    public static Job of(JobEvent.Submitted event, long order) {
         return new Job(
                 new JobId(event.job()),
                 order,
@@ -209,7 +211,7 @@ record Job(
         });
     }
 
-    JobFolder folder() {
+    public JobFolder folder() {
         return new JobFolder(id, Path.of(dir), recipe, RunKind.ofJob(kind), state.ended(), state == JobState.SUCCEEDED);
     }
 
@@ -256,12 +258,13 @@ record Job(
         return state == JobState.QUEUED ? copyWith(job -> job.reason = event.cause()) : this;
     }
 
-    boolean isPaused() {
+    @JsonIgnore
+    public boolean isPaused() {
         return state == JobState.QUEUED && !reason.isEmpty();
     }
 
     /** Empty if the owner is unknown. */
-    String ownerName() {
+    public String ownerName() {
         return owner == null ? "" : owner.name();
     }
 

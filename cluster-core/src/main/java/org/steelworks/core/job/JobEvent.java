@@ -38,7 +38,7 @@ public sealed interface JobEvent {
     record SchedulerStarted(long fence, long atMs, String node, boolean writesAlive, String name) implements JobEvent {}
 
     /**
-     * The journal had gone back, and takes over what a copy knows. See {@link JournalRecoveryRule}.
+     * The journal had gone back, and takes over what a copy knows. See {@code JournalRecoveryRule}.
      *
      * @param jobs they replace the journal's records of these jobs
      * @param mark how far the lost journal was, or absent
@@ -54,7 +54,7 @@ public sealed interface JobEvent {
 
     /** Written if jobs have run for a while without another event, so that downtime does not count as usage. */
     record Alive(long fence, long atMs) implements JobEvent {
-        static final long INTERVAL_MS = 600_000;
+        public static final long INTERVAL_MS = 600_000;
     }
 
     /**
@@ -145,7 +145,7 @@ public sealed interface JobEvent {
                     null);
         }
 
-        Submitted completed(boolean owned, JobHome base, SweepPoint point) {
+        public Submitted completed(boolean owned, JobHome base, SweepPoint point) {
             return with().ownsFolder(owned).home(base).halving(point).build();
         }
     }
@@ -192,7 +192,7 @@ public sealed interface JobEvent {
             cause = cause == null ? Reason.plain(reason) : cause;
         }
 
-        static Failed of(long fence, long atMs, String job, long step, Reason cause) {
+        public static Failed of(long fence, long atMs, String job, long step, Reason cause) {
             return new Failed(fence, atMs, job, step, cause.english(), cause);
         }
     }

@@ -27,7 +27,7 @@ public record JobInputs(List<String> reads, List<String> writes, List<String> hu
         return new JobInputs(with(reads, folder), with(writes, folder), hubModels, programs);
     }
 
-    JobInputs withPaths(UnaryOperator<String> change) {
+    public JobInputs withPaths(UnaryOperator<String> change) {
         UnaryOperator<List<String>> all = paths -> paths.stream().map(change).toList();
         return new JobInputs(
                 all.apply(reads),

@@ -33,7 +33,7 @@ public record JobRecord(String id, long version, Live live, Deletion deletion, W
     static final long DELETED = 1L << 60;
 
     /** Each field except {@code job} may be null. */
-    record Live(
+    public record Live(
             Job job,
             String clientKey,
             String requestDigest,
@@ -84,7 +84,7 @@ public record JobRecord(String id, long version, Live live, Deletion deletion, W
     }
 
     /** Tells two jobs with one id apart. */
-    long submittedMs() {
+    public long submittedMs() {
         return live == null ? deletion.submittedMs() : live.job().submittedMs();
     }
 
@@ -127,7 +127,7 @@ public record JobRecord(String id, long version, Live live, Deletion deletion, W
             return Optional.empty();
         }
         try {
-            String elsewhere = RecipeReader.yamlValuesByKey(live.job().recipe(), ActiveRuns.RECIPE_FILE, dir())
+            String elsewhere = RecipeReader.yamlValuesByKey(live.job().recipe(), RecipeSource.RECIPE_FILE, dir())
                     .getOrDefault("checkpoint.dir", "null");
             return elsewhere.equals("null") ? Optional.of(live.result()) : Optional.empty();
         } catch (RecipeException e) {

@@ -1,18 +1,12 @@
 package org.steelworks.core.job;
 
-import java.time.Clock;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
-import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.Props;
-import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 import org.apache.pekko.cluster.typed.ClusterSingleton;
 import org.apache.pekko.cluster.typed.ClusterSingletonSettings;
@@ -22,9 +16,7 @@ import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.SlotCensus;
 import org.steelworks.core.halving.SweepPoint;
 import org.steelworks.core.id.JobId;
-import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.schedule.StartRule;
-import org.steelworks.core.witness.JournalSite;
 
 /**
  * Accepts, queues, starts, stops and persists jobs. It is a cluster singleton on the oldest control node.
@@ -58,18 +50,18 @@ public final class JobScheduler {
     public sealed interface Command {}
 
     /** A message from the scheduler to itself. */
-    non-sealed interface Internal extends Command {}
+    public non-sealed interface Internal extends Command {}
 
     /** See {@link #announceShutdown}. */
-    record ShuttingDown() implements Internal {}
+    public record ShuttingDown() implements Internal {}
 
     /** A request that may need a journal write. */
-    sealed interface Change extends Command {
+    public sealed interface Change extends Command {
         ActorRef<JobAnswer> replyTo();
     }
 
     /** A change whose recipe has been read. */
-    record WithRecipe(Change change, RecipeSource source, RecipeReadResult reading) implements Change {
+    public record WithRecipe(Change change, RecipeSource source, RecipeReadResult reading) implements Change {
         @Override
         public ActorRef<JobAnswer> replyTo() {
             return change.replyTo();
@@ -223,7 +215,7 @@ public final class JobScheduler {
     public record Exempt(JobId job, boolean exempt, ActorRef<JobAnswer> replyTo) implements Change, JobMessage {}
 
     /** The end of a {@link Delete} whose files are gone, except for the user's own. */
-    record FilesDeleted(JobId job, List<String> kept, ActorRef<JobAnswer> replyTo) implements Change {}
+    public record FilesDeleted(JobId job, List<String> kept, ActorRef<JobAnswer> replyTo) implements Change {}
 
     /** Get each owner's {@link JobAnswer.Usage} for a period in epoch milliseconds. */
     public record GetUsage(long fromMs, long toMs, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
@@ -291,27 +283,7 @@ public final class JobScheduler {
     public record WorkersCounted(Map<DeviceKind, Integer> workers) implements Command {}
 
     /**
-     * Creates the scheduler's behaviour, which restarts with backoff after a failure.
-     *
-     * @param holdInterruptedJobs evaluated at each start. If true, unfinished jobs become {@link JobState#STOPPED} until they are
-     *     resumed, because their folder or workers may have changed
-     * @param decorator wraps the behaviour inside its supervisor, so that it sees failures and restarts
-     */
-    public static Behavior<Command> create(
-            JobSettings settings,
-            RecipeReader recipes,
-            RunLauncher launcher,
-            JournalSite site,
-            Clock clock,
-            BooleanSupplier holdInterruptedJobs,
-            UnaryOperator<Behavior<Command>> decorator) {
-        return Behaviors.supervise(decorator.apply(
-                        JobSchedulerActor.create(settings, recipes, launcher, site, clock, holdInterruptedJobs)))
-                .onFailure(SupervisorStrategy.restartWithBackoff(Duration.ofMillis(500), Duration.ofSeconds(30), 0.2));
-    }
-
-    /**
-     * Starts a behaviour from {@link #create} as the cluster singleton. {@code props} must select the blocking
+     * Starts the behaviour of {@code JobSchedulerActor} as the cluster singleton. {@code props} must select the blocking
      * dispatcher.
      */
     public static ActorRef<Command> singleton(ActorSystem<?> system, Behavior<Command> scheduler, Props props) {

@@ -38,9 +38,9 @@ import org.steelworks.core.witness.Recovery;
  * All jobs, rebuilt from the journal. An event with a fencing number below the highest one seen comes from a superseded
  * scheduler, so it is counted and ignored.
  */
-final class JobTable {
+public final class JobTable {
     /** The job and request that an idempotency key was used for. */
-    record Submission(JobId job, String requestDigest) {}
+    public record Submission(JobId job, String requestDigest) {}
 
     private static final Pattern JOB_ID_PATTERN = Pattern.compile("[a-z]+-(\\d{4,18})");
 
@@ -78,115 +78,115 @@ final class JobTable {
     private long fencedEvents;
     private String schedulerAddress = "";
 
-    long fence() {
+    public long fence() {
         return fence;
     }
 
     /** Address of the node whose scheduler took over last. */
-    String schedulerAddress() {
+    public String schedulerAddress() {
         return schedulerAddress;
     }
 
-    long fencedEvents() {
+    public long fencedEvents() {
         return fencedEvents;
     }
 
-    long lastEventMs() {
+    public long lastEventMs() {
         return mark.term().lastEventMs();
     }
 
-    String schedulerName() {
+    public String schedulerName() {
         return schedulerName;
     }
 
-    JournalMark mark() {
+    public JournalMark mark() {
         return mark;
     }
 
-    long devicesVersion() {
+    public long devicesVersion() {
         return devicesVersion;
     }
 
     /** When a backup was last restored, or 0. */
-    long restoredMs() {
+    public long restoredMs() {
         return restoredMs;
     }
 
     /** The last time that the journal had gone back, or null. */
-    Recovery recovery() {
+    public Recovery recovery() {
         return recovery;
     }
 
-    List<Acknowledgement> acknowledgements() {
+    public List<Acknowledgement> acknowledgements() {
         return acknowledgements;
     }
 
     /** The version of each job's record by its id, including deleted jobs. */
-    Map<String, Long> versions() {
+    public Map<String, Long> versions() {
         return Collections.unmodifiableMap(versions);
     }
 
-    Set<String> deletedJobs() {
+    public Set<String> deletedJobs() {
         return deletions.keySet().stream().map(JobId::value).collect(Collectors.toSet());
     }
 
     /** Returns the keys of the facts that have changed since the last call. */
-    List<String> takeChanged() {
+    public List<String> takeChanged() {
         List<String> keys = List.copyOf(changed);
         changed.clear();
         return keys;
     }
 
-    DeviceRecord devices() {
+    public DeviceRecord devices() {
         return devices;
     }
 
-    Contests contests() {
+    public Contests contests() {
         return contests;
     }
 
-    Trust trust(JobId id) {
+    public Trust trust(JobId id) {
         return trust.getOrDefault(id, Trust.UNKNOWN);
     }
 
     /** See {@link JobEvent.KindChosen}. */
-    DeviceKind chosenKind(JobId id, DeviceKind otherwise) {
+    public DeviceKind chosenKind(JobId id, DeviceKind otherwise) {
         return chosenKinds.getOrDefault(id, otherwise);
     }
 
     /** See {@link JobEvent.KindFound}. Null if no run of the job has reported one. */
-    DeviceKind ownKind(JobId id) {
+    public DeviceKind ownKind(JobId id) {
         return ownKinds.get(id);
     }
 
     /** The own kind of the last job in a folder, or {@link DeviceKind#ANY}. */
-    DeviceKind kindOfFolder(String folder) {
+    public DeviceKind kindOfFolder(String folder) {
         return jobs.values().stream()
                 .filter(job -> job.dir().equals(folder) && ownKinds.containsKey(job.id()))
                 .map(job -> ownKinds.get(job.id()))
                 .reduce(DeviceKind.ANY, (earlier, later) -> later);
     }
 
-    boolean isRepair(JobId id) {
+    public boolean isRepair(JobId id) {
         return repairs.contains(id);
     }
 
     /** Null if the job has no time limit. */
-    RunningTime time(JobId id) {
+    public RunningTime time(JobId id) {
         return times.get(id);
     }
 
     /** Empty unless the job is a pipeline. */
-    List<Job> activeStages(Job pipeline) {
+    public List<Job> activeStages(Job pipeline) {
         return active().stream().filter(pipeline::hasStage).toList();
     }
 
-    WorkerHours workerHours() {
+    public WorkerHours workerHours() {
         return workerHours;
     }
 
     /** The owner's name for the folder of every job, including deleted jobs. */
-    Map<String, String> ownersByFolder() {
+    public Map<String, String> ownersByFolder() {
         Map<String, String> owners = new HashMap<>();
         deletions.values().stream()
                 .sorted(Comparator.comparingLong(JobRecord.Deletion::submittedMs))
@@ -196,40 +196,40 @@ final class JobTable {
     }
 
     /** The job, or null. */
-    Job find(JobId id) {
+    public Job find(JobId id) {
         return jobs.get(id);
     }
 
     /** The newest generation of a job, or null if the journal has none. */
-    JobEvent.Regrouped latestGeneration(JobId id) {
+    public JobEvent.Regrouped latestGeneration(JobId id) {
         return latestGenerations.get(id);
     }
 
     /** See {@link JobEvent.StartsCounted}. */
-    int unfinishedStarts(JobId id) {
+    public int unfinishedStarts(JobId id) {
         return unfinishedStarts.getOrDefault(id, 0);
     }
 
     /** Returns the submission made with an idempotency key, or null. */
-    Submission submission(String clientKey) {
+    public Submission submission(String clientKey) {
         return clientKey == null ? null : submissions.get(clientKey);
     }
 
     /** All jobs in order of submission. */
-    Collection<Job> all() {
+    public Collection<Job> all() {
         return Collections.unmodifiableCollection(jobs.values());
     }
 
-    List<Job> inState(JobState state) {
+    public List<Job> inState(JobState state) {
         return jobs.values().stream().filter(job -> job.state() == state).toList();
     }
 
-    List<Job> active() {
+    public List<Job> active() {
         return jobs.values().stream().filter(job -> job.state().active()).toList();
     }
 
     /** Returns the unfinished job that uses {@code folder}, or null if there is none. */
-    Job findUnfinishedByFolder(String folder) {
+    public Job findUnfinishedByFolder(String folder) {
         return jobs.values().stream()
                 .filter(job -> !job.state().ended() && job.dir().equals(folder))
                 .findFirst()
@@ -237,19 +237,19 @@ final class JobTable {
     }
 
     /** Returns the submission number encoded in an ID, even for a deleted job, or 0 if the ID has another format. */
-    long order(JobId id) {
+    public long order(JobId id) {
         Matcher matcher = JOB_ID_PATTERN.matcher(id.value());
         return matcher.matches() ? Long.parseLong(matcher.group(1)) : 0;
     }
 
     /** Whether a name has the format of the IDs that {@link #nextId} gives. */
-    static boolean isGeneratedId(String name) {
+    public static boolean isGeneratedId(String name) {
         return JOB_ID_PATTERN.matcher(name).matches()
                 && Stream.of(RunKind.values()).anyMatch(kind -> name.startsWith(kind.key() + "-"));
     }
 
     /** Returns the first ID that no job has had, including deleted jobs, and that is not taken otherwise. */
-    JobId nextId(String kind, Predicate<JobId> taken) {
+    public JobId nextId(String kind, Predicate<JobId> taken) {
         return LongStream.iterate(mark.lastOrder() + 1, order -> order + 1)
                 .mapToObj(order -> new JobId(String.format("%s-%04d", kind, order)))
                 .filter(taken.negate())
@@ -257,7 +257,7 @@ final class JobTable {
                 .orElseThrow();
     }
 
-    JobTable apply(JobEvent event) {
+    public JobTable apply(JobEvent event) {
         if (event.fence() < fence) {
             fencedEvents++;
             return this;
@@ -437,7 +437,7 @@ final class JobTable {
     // ---- records
 
     /** Returns null if no job has had this id. */
-    JobRecord record(String job) {
+    public JobRecord record(String job) {
         if (!versions.containsKey(job)) {
             return null;
         }
@@ -462,7 +462,7 @@ final class JobTable {
     }
 
     /** The records of all jobs in order of submission, and then those of deleted jobs. */
-    List<JobRecord> records() {
+    public List<JobRecord> records() {
         return Stream.concat(jobs.keySet().stream(), deletions.keySet().stream())
                 .map(id -> record(id.value()))
                 .toList();
@@ -522,7 +522,7 @@ final class JobTable {
     }
 
     /** @param last the next event, with which the snapshot is stored, and {@code event} its sequence number */
-    TableSnapshot snapshot(JobEvent.Alive last, long event) {
+    public TableSnapshot snapshot(JobEvent.Alive last, long event) {
         return new TableSnapshot(
                 fence,
                 schedulerAddress,
@@ -539,7 +539,7 @@ final class JobTable {
                 acknowledgements);
     }
 
-    static JobTable of(TableSnapshot snapshot) {
+    public static JobTable of(TableSnapshot snapshot) {
         JobTable table = new JobTable();
         table.devices.restore(snapshot.devices());
         table.restore(snapshot.jobs());

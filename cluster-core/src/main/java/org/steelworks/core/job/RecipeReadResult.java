@@ -22,7 +22,7 @@ import org.steelworks.core.recipe.RecipeException;
  * @param recipe null on failure
  * @param errorMessage the error message, or null on success
  */
-record RecipeReadResult(Recipe recipe, String errorMessage) {
+public record RecipeReadResult(Recipe recipe, String errorMessage) {
     private static final int MAX_THREADS = 64;
     private static final int STASH_CAPACITY = 4096;
     static final Executor EXECUTOR = createExecutor();
@@ -44,7 +44,7 @@ record RecipeReadResult(Recipe recipe, String errorMessage) {
      *
      * @param name the recipe's name in error messages
      */
-    static void start(
+    public static void start(
             Executor threads, String name, Futures.IoSupplier<Recipe> read, Consumer<RecipeReadResult> onResult) {
         var unused = Futures.supply(threads, read)
                 .handle((recipe, failure) -> new RecipeReadResult(
@@ -64,10 +64,10 @@ record RecipeReadResult(Recipe recipe, String errorMessage) {
      * Creates a behaviour that reads a job's recipe and then switches to {@code next}. Messages that arrive during the
      * read are stashed and replayed.
      */
-    static <T> Behavior<T> readThen(
+    public static <T> Behavior<T> readThen(
             Executor threads, Futures.IoSupplier<Recipe> read, Function<RecipeReadResult, Behavior<T>> next) {
         return Behaviors.<Object>setup(context -> Behaviors.withStash(STASH_CAPACITY, stash -> {
-                    start(threads, ActiveRuns.RECIPE_FILE, read, context.getSelf()::tell);
+                    start(threads, RecipeSource.RECIPE_FILE, read, context.getSelf()::tell);
                     return Behaviors.receiveMessage(message -> {
                         if (message instanceof RecipeReadResult reading) {
                             // all other messages were sent to an actor of type T

@@ -18,6 +18,9 @@ import org.steelworks.core.recipe.RecipeReader;
  */
 public record RecipeSource(
         String text, String name, String folder, List<String> options, String runRecipe, String runDir) {
+    /** The name of a job's stored recipe. */
+    public static final String RECIPE_FILE = "recipe.resolved.yaml";
+
     /** Creates the source of a new job's recipe, with no pinned hub commits to reuse. */
     public RecipeSource(String text, String name, String folder, List<String> options) {
         this(text, name, folder, options, null, null);

@@ -14,7 +14,7 @@ import org.steelworks.core.witness.Recovery;
  * @param event the sequence number of that event
  * @param acknowledgements empty if absent
  */
-record TableSnapshot(
+public record TableSnapshot(
         long fence,
         String schedulerAddress,
         String schedulerName,
@@ -28,7 +28,7 @@ record TableSnapshot(
         JobEvent.Alive last,
         long event,
         List<Acknowledgement> acknowledgements) {
-    TableSnapshot {
+    public TableSnapshot {
         acknowledgements = acknowledgements == null ? List.of() : acknowledgements;
     }
 }

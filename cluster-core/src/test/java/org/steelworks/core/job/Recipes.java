@@ -9,9 +9,9 @@ import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.testkit.TestModels;
 
 /** Test recipes. They use a fixed small model regardless of the config file's content. */
-final class Recipes {
+public final class Recipes {
     /** A 20-step training run on 2 to 4 workers. */
-    static final String TRAINING =
+    public static final String TRAINING =
             """
             kind: pretrain
             model: {config: tiny.json}
@@ -21,15 +21,15 @@ final class Recipes {
             """;
 
     /** An evaluation on CPUs. */
-    static final String EVALUATION = "kind: eval\neval: {model: ./m, data: d, tasks: [piqa]}\n";
+    public static final String EVALUATION = "kind: eval\neval: {model: ./m, data: d, tasks: [piqa]}\n";
 
-    static final RecipeReader READER =
+    public static final RecipeReader READER =
             new RecipeReader(path -> TestModels.small().build());
 
     private Recipes() {}
 
     /** Reads a recipe with {@code folder} as the base for relative paths. */
-    static Recipe read(String text, Path folder) throws IOException {
+    public static Recipe read(String text, Path folder) throws IOException {
         Files.writeString(folder.resolve("tiny.json"), "{}");
         return READER.read(text, "r.yaml", folder, Overrides.none());
     }

@@ -4,9 +4,9 @@ import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.JobId;
 
 /** Builds the submission of a job. By default it has no owner, 1 to 4 workers, and a folder that is named after it. */
-final class TestJob {
+public final class TestJob {
     /** The fencing number of the scheduler that accepts the job. */
-    static final long FENCE = 3;
+    public static final long FENCE = 3;
 
     private final String id;
     private String key;
@@ -20,58 +20,58 @@ final class TestJob {
     private String group;
 
     /** @param id begins with the job's kind, such as {@code sft-0001} */
-    TestJob(String id) {
+    public TestJob(String id) {
         this.id = id;
         this.dir = "/" + id;
     }
 
-    TestJob key(String clientKey) {
+    public TestJob key(String clientKey) {
         key = clientKey;
         return this;
     }
 
-    TestJob recipe(String text) {
+    public TestJob recipe(String text) {
         recipe = text;
         return this;
     }
 
-    TestJob dir(String folder) {
+    public TestJob dir(String folder) {
         dir = folder;
         return this;
     }
 
-    TestJob priority(int value) {
+    public TestJob priority(int value) {
         priority = value;
         return this;
     }
 
-    TestJob workers(int min, int max) {
+    public TestJob workers(int min, int max) {
         minWorkers = min;
         maxWorkers = max;
         return this;
     }
 
-    TestJob owner(JobOwner token) {
+    public TestJob owner(JobOwner token) {
         owner = token;
         return this;
     }
 
-    TestJob arithmetic(Arithmetic version) {
+    public TestJob arithmetic(Arithmetic version) {
         arithmetic = version;
         return this;
     }
 
-    TestJob group(String name) {
+    public TestJob group(String name) {
         group = name;
         return this;
     }
 
-    JobId submitTo(JobTable table) {
+    public JobId submitTo(JobTable table) {
         table.apply(submitted(FENCE, 0));
         return new JobId(id);
     }
 
-    JobEvent.Submitted submitted(long fence, long atMs) {
+    public JobEvent.Submitted submitted(long fence, long atMs) {
         String kind = id.substring(0, id.indexOf('-'));
         return new JobEvent.Submitted(
                 fence,

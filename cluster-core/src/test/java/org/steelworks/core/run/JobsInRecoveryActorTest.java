@@ -37,6 +37,7 @@ import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.job.scheduler.JobSchedulerActor;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
@@ -111,7 +112,7 @@ class JobsInRecoveryActorTest {
     }
 
     private void startScheduler() {
-        scheduler = kit.spawn(JobScheduler.create(
+        scheduler = kit.spawn(JobSchedulerActor.create(
                 settings,
                 new RecipeReader(path -> MODEL),
                 this::run,

@@ -26,6 +26,7 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 import org.steelworks.core.database.Database;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobSettings;
+import org.steelworks.core.job.scheduler.JobSchedulerActor;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.schedule.Policy;
 import org.steelworks.core.simulation.invariant.Invariant;
@@ -123,7 +124,7 @@ public final class SimControlNode {
                 MAX_RUN_RESTARTS,
                 Duration.ofSeconds(1));
         int node = actors.number();
-        actors.inGuardian(context -> scheduler = context.spawnAnonymous(JobScheduler.create(
+        actors.inGuardian(context -> scheduler = context.spawnAnonymous(JobSchedulerActor.create(
                 settings,
                 SimLauncher.RECIPES,
                 new SimLauncher(world),

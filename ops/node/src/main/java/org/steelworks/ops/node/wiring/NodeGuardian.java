@@ -22,6 +22,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.core.health.ActorHealth;
 import org.steelworks.core.home.ClusterHome;
 import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.scheduler.JobSchedulerActor;
 import org.steelworks.core.node.CertificateEnd;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.node.MembershipWatcher;
@@ -173,7 +174,7 @@ record NodeGuardian(
         RunTrackers trackers = new RunTrackers(System.getenv());
         ActorRef<JobScheduler.Command> scheduler = JobScheduler.singleton(
                 system,
-                JobScheduler.create(
+                JobSchedulerActor.create(
                         settings.jobs(),
                         RunRecipes.reader(),
                         new RunDirector(

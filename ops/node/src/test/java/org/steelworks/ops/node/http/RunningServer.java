@@ -40,6 +40,7 @@ import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.job.scheduler.JobSchedulerActor;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.testkit.ActorKits;
@@ -121,7 +122,7 @@ public final class RunningServer implements AutoCloseable {
         JobSettings jobs = JobSettings.from(config, folder);
         JournalSchema.ensure(jobs.database());
         kit = ActorKits.create("http", jobs.pekkoConfig().withFallback(config));
-        scheduler = kit.spawn(JobScheduler.create(
+        scheduler = kit.spawn(JobSchedulerActor.create(
                 jobs,
                 new RecipeReader(path -> MODEL),
                 request -> Behaviors.setup(context -> {
