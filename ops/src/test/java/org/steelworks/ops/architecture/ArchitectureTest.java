@@ -55,6 +55,7 @@ class ArchitectureTest {
         "org.steelworks.core.step..",
         "org.steelworks.core.schedule..",
         "org.steelworks.core.halving..",
+        "org.steelworks.core.dispatch..",
         "org.steelworks.core.frame..",
         "org.steelworks.data.document..",
         "org.steelworks.data.clean",

@@ -1,2 +1,2 @@
-/** The work units of a preprocessing job: their byte ranges, scheduling, statistics and completion state. */
+/** The work units of a preprocessing job: their byte ranges, statistics and completion state. */
 package org.steelworks.data.read.unit;

@@ -290,7 +290,7 @@ public final class EvalJob extends ProcessPoolJob {
             failOnIoError(this::finish);
         } else if (!failure.isEmpty() && resultsRecipe.equals(folder.recipe())) {
             onNoUsableNode(failure);
-        } else if (recordLossAndCheckLimit()) {
+        } else if (countLoss().isFinal()) {
             fail("the results cannot be written: " + exited.exitReason());
         } else {
             failOnIoError(this::writeResults);

@@ -1,10 +1,7 @@
 package org.steelworks.ops.jobs.eval;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -12,6 +9,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.dispatch.WorkDispatcher;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Order;
@@ -19,13 +17,23 @@ import org.steelworks.ops.jobs.eval.EvalProtocol.Report;
 import org.steelworks.ops.run.files.RunObservation;
 
 /**
- * Tracks one job's processes and the nodes that can host them. Each node starts one process at a time, so that
- * processes spread over all nodes. A node that refuses is retried after a backoff. Not thread-safe.
+ * One job's processes, and the orders that it sends to their hosts. Each process is an attempt of a {@link
+ * WorkDispatcher}. A node loads one process at a time, so that processes spread over all nodes. A pool is used on its
+ * job's thread.
  */
 final class ProcessPool {
+    /**
+     * The job fails if more processes than this exit in a row without an answer, since the work is then the likely
+     * cause.
+     */
+    private static final int MAX_CONSECUTIVE_LOSSES = 8;
+
+    /** All losses count against this one unit, whichever slices the processes had. */
+    private static final int WHOLE_JOB = 0;
+
+    private static final WorkDispatcher.Policy POLICY =
+            new WorkDispatcher.Policy(MAX_CONSECUTIVE_LOSSES + 1, Duration.ofSeconds(5), Duration.ofSeconds(20));
     private static final long RESEND_INTERVAL_NS = Duration.ofSeconds(5).toNanos();
-    private static final long BUSY_BACKOFF_NS = Duration.ofSeconds(5).toNanos();
-    private static final long UNFIT_BACKOFF_NS = Duration.ofSeconds(20).toNanos();
 
     /** A process on a host. Its name is never reused. */
     static final class RemoteProcess {
@@ -48,6 +56,10 @@ final class ProcessPool {
             return name;
         }
 
+        ActorRef<Order> host() {
+            return host;
+        }
+
         /** The actor that receives this process's reports. Stopping the actor kills the process. */
         ActorRef<Report> listener() {
             return listener;
@@ -67,16 +79,11 @@ final class ProcessPool {
         }
     }
 
-    private final String namePrefix;
+    private final WorkDispatcher<ActorRef<Order>, RemoteProcess> dispatcher;
     private final Supplier<String> recipe;
-
     private final boolean confined;
     private final Supplier<ActorRef<Report>> listenerFactory;
-    private final Map<String, RemoteProcess> processes = new LinkedHashMap<>();
-    private final Map<ActorRef<Order>, String> refusals = new HashMap<>();
-    private final Map<ActorRef<Order>, Long> backoffUntilNs = new HashMap<>();
-    private Map<ActorRef<Order>, List<Integer>> hosts = Map.of();
-    private int startedCount;
+    private Map<ActorRef<Order>, List<Integer>> slotsByHost = Map.of();
     private int maxProcesses;
     private boolean exclusive;
 
@@ -94,7 +101,7 @@ final class ProcessPool {
             Supplier<ActorRef<Report>> listenerFactory,
             boolean confined) {
         this.confined = confined;
-        this.namePrefix = namePrefix;
+        this.dispatcher = new WorkDispatcher<>(namePrefix, POLICY, 1);
         this.recipe = recipe;
         this.maxProcesses = maxProcesses;
         this.listenerFactory = listenerFactory;
@@ -109,35 +116,33 @@ final class ProcessPool {
     List<RemoteProcess> limitToGrant(int workers) {
         maxProcesses = workers;
         exclusive = true;
-        return processes.values().stream().skip(workers).toList();
+        return all().stream().skip(workers).toList();
     }
 
     /** Updates the usable hosts, each with its {@link Order#slots}. */
     void hosts(Map<ActorRef<Order>, List<Integer>> usable) {
-        hosts = usable;
-        refusals.keySet().retainAll(usable.keySet());
-        backoffUntilNs.keySet().retainAll(usable.keySet());
+        slotsByHost = usable;
+        dispatcher.listNodes(usable.keySet());
     }
 
     /** Returns the processes on a host. */
     List<RemoteProcess> processesOn(ActorRef<Order> host) {
-        return processes.values().stream()
-                .filter(process -> process.host.equals(host))
-                .toList();
+        return dispatcher.runningOn(host);
     }
 
     /** Returns the named process, or null if it was removed. */
     RemoteProcess find(String name) {
-        return processes.get(name);
+        return dispatcher.find(name).orElse(null);
     }
 
-    Collection<RemoteProcess> all() {
-        return List.copyOf(processes.values());
+    List<RemoteProcess> all() {
+        return dispatcher.running();
     }
 
     void ready(RemoteProcess process) {
         process.ready = true;
-        refusals.remove(process.host);
+        dispatcher.exemptFromLimit(process.name);
+        dispatcher.forgetRefusal(process.host);
     }
 
     /** Assigns a slice to a process. */
@@ -157,7 +162,7 @@ final class ProcessPool {
 
     /** Periodically resends each process's work request, because the request or its replies may have been lost. */
     void resendOrders(long nowNs, Function<RemoteProcess, Optional<SampleTracker.Slice>> outstanding) {
-        for (RemoteProcess process : processes.values()) {
+        for (RemoteProcess process : all()) {
             if (nowNs - process.lastSentNs >= RESEND_INTERVAL_NS) {
                 if (process.ready) {
                     outstanding.apply(process).ifPresent(slice -> sendSlice(process, slice));
@@ -184,52 +189,54 @@ final class ProcessPool {
      * Starts more processes while there is capacity and work.
      *
      * @param unassignedSlices the number of unassigned slices
-     * @return the hosts of the new processes
+     * @return the new processes
      */
-    List<ActorRef<Order>> grow(long nowNs, int unassignedSlices) {
-        List<ActorRef<Order>> usedHosts = new ArrayList<>();
-        long loading =
-                processes.values().stream().filter(process -> !process.ready).count();
-        for (ActorRef<Order> host : hosts.keySet()) {
-            boolean available = nowNs - backoffUntilNs.getOrDefault(host, nowNs) >= 0
-                    && processes.values().stream().noneMatch(process -> !process.ready && process.host.equals(host));
-            if (available && processes.size() < maxProcesses && loading < unassignedSlices) {
-                RemoteProcess process = new RemoteProcess(
-                        namePrefix + "-" + ++startedCount, host, listenerFactory.get(), hosts.get(host));
-                processes.put(process.name, process);
-                start(process);
-                loading++;
-                usedHosts.add(host);
-            }
-        }
-        return usedHosts;
+    List<RemoteProcess> grow(int unassignedSlices) {
+        int loading = (int) all().stream().filter(process -> !process.ready).count();
+        List<RemoteProcess> added = dispatcher.assign(
+                Math.min(maxProcesses - all().size(), unassignedSlices - loading),
+                (name, host) -> new RemoteProcess(name, host, listenerFactory.get(), slotsByHost.get(host)));
+        added.forEach(this::start);
+        return added;
     }
 
     void remove(RemoteProcess process) {
-        processes.remove(process.name);
+        dispatcher.remove(process.name);
     }
 
-    /** Removes a process whose node has no free slot, and backs off from that node. */
-    void onBusy(RemoteProcess process) {
+    /** Removes a process whose node has no free slot, and returns the time after which to {@link #resume} the node. */
+    Duration onBusy(RemoteProcess process) {
         remove(process);
-        backoffUntilNs.put(process.host, System.nanoTime() + BUSY_BACKOFF_NS);
+        return dispatcher.onBusy(process.host);
     }
 
-    /** Removes a process that its node cannot run, and backs off. Returns whether the reason is new for that node. */
-    boolean onRefused(RemoteProcess process, String reason) {
+    /** Removes a process that its node cannot run, and pauses the node. */
+    WorkDispatcher.Refusal onRefused(RemoteProcess process, String reason) {
         remove(process);
-        backoffUntilNs.put(process.host, System.nanoTime() + UNFIT_BACKOFF_NS);
-        return !reason.equals(refusals.put(process.host, reason));
+        return dispatcher.onRefused(process.host, reason);
+    }
+
+    void resume(ActorRef<Order> host) {
+        dispatcher.resume(host);
+    }
+
+    /** Counts a process that ended without an answer. */
+    WorkDispatcher.Failures countLoss() {
+        return dispatcher.countFailure(WHOLE_JOB);
+    }
+
+    void forgetLosses() {
+        dispatcher.forgetFailures();
     }
 
     /** The reason of each node that refused a process. */
     Collection<String> refusals() {
-        return List.copyOf(refusals.values());
+        return dispatcher.refusals().values();
     }
 
     /** Whether every reachable node has refused for a reason other than being busy. */
     boolean allHostsRefused() {
-        return processes.isEmpty() && refusals.keySet().containsAll(hosts.keySet());
+        return dispatcher.isRefusedEverywhere();
     }
 
     /**
@@ -238,12 +245,12 @@ final class ProcessPool {
      * @param noCapacityReason the reason to return if nodes exist but none runs a process
      */
     Reason waitReason(Reason noCapacityReason) {
-        if (!processes.isEmpty()) {
+        if (!all().isEmpty()) {
             return Reason.NONE;
         }
         if (maxProcesses == 0) {
             return ReasonCode.WAITS_FOR_GRANT.of();
         }
-        return hosts.isEmpty() ? ReasonCode.NO_WORKER_NODE.of() : noCapacityReason;
+        return slotsByHost.isEmpty() ? ReasonCode.NO_WORKER_NODE.of() : noCapacityReason;
     }
 }

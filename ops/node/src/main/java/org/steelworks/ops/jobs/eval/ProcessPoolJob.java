@@ -26,6 +26,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.core.device.DeviceKind;
+import org.steelworks.core.dispatch.WorkDispatcher.Failures;
+import org.steelworks.core.dispatch.WorkDispatcher.Refusal;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.RunCommand;
@@ -50,12 +52,6 @@ import org.steelworks.ops.run.files.RunObservation;
  * blocking dispatcher.
  */
 abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
-    /**
-     * The job fails if more processes than this exit in a row without an answer, since the work is then the likely
-     * cause.
-     */
-    static final int MAX_CONSECUTIVE_LOSSES = 8;
-
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
     private static final long LOG_INTERVAL_NS = Duration.ofSeconds(5).toNanos();
 
@@ -66,6 +62,9 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     private record Hosts(Set<ActorRef<Order>> reachable) implements Message {}
 
     private record HostGone(ActorRef<Order> host) implements Message {}
+
+    /** Ends a host's pause. The message is its timer's key, so a later pause replaces an earlier one. */
+    private record ResumeHost(ActorRef<Order> host) implements Message {}
 
     private record ProcessReport(Report report) implements Message {}
 
@@ -93,6 +92,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     final RunRequest request;
     private final String eventPrefix;
     private final Clock clock;
+    private final TimerScheduler<Message> timers;
     private final JobEventWriter events;
     private final Consumer<RunObservation> eventSink;
     private final Supplier<ActorRef<Report>> listenerFactory;
@@ -109,7 +109,6 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     private RunUpdate.Limits limits = RunUpdate.Limits.NONE;
     private int poolCount;
     private Reason waitReason = Reason.NONE;
-    private int lost;
     private long reportedDone = -1;
     private long lastLogNs = System.nanoTime();
     private boolean ended;
@@ -143,13 +142,14 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         this.grant = request.workers() > 0 ? request.workers() : -1;
         this.eventPrefix = eventPrefix;
         this.clock = setup.clock();
+        this.timers = setup.timers();
         this.events = setup.events();
         this.eventSink = new RunLog(request.dir(), clock).andThen(events).andThen(setup.eventListener());
         this.listenerFactory = () -> context.spawnAnonymous(Behaviors.receiveMessage(report -> {
             context.getSelf().tell(new ProcessReport(report));
             return Behaviors.same();
         }));
-        setup.timers().startTimerWithFixedDelay(new Poll(), POLL_INTERVAL);
+        timers.startTimerWithFixedDelay(new Poll(), POLL_INTERVAL);
     }
 
     /** Subscribes to the list of nodes that can host processes. */
@@ -228,7 +228,6 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
 
     /** Creates a new process pool for the recipe. */
     final void startPool(Supplier<String> recipe) {
-        lost = 0;
         poolCount++;
         pool = new ProcessPool(
                 request.job() + "-" + request.fence() + "-" + poolCount,
@@ -294,24 +293,29 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
 
     /** Resets the count of consecutively lost processes. */
     final void resetLossCount() {
-        lost = 0;
+        pool.forgetLosses();
     }
 
-    /** Counts a process that exited without an answer, and returns whether the limit is exceeded. */
-    final boolean recordLossAndCheckLimit() {
-        return ++lost > MAX_CONSECUTIVE_LOSSES;
+    /** Counts a process that exited without an answer. */
+    final Failures countLoss() {
+        return pool.countLoss();
     }
 
     final void rejectProcess(RemoteProcess process, String reason) {
         getContext().stop(process.listener());
         boolean hadWork = outstanding(process).isPresent();
         lost(process);
-        if (hadWork && recordLossAndCheckLimit()) {
-            fail(lost + " processes in a row failed without a result, the last because " + reason);
-            return;
+        if (hadWork) {
+            Failures losses = countLoss();
+            if (losses.isFinal()) {
+                fail(losses.count() + " processes in a row failed without a result, the last because " + reason);
+                return;
+            }
         }
         pool.hosts(usableHosts());
-        if (pool.onRefused(process, reason)) {
+        Refusal refusal = pool.onRefused(process, reason);
+        timers.startSingleTimer(new ResumeHost(process.host()), refusal.pause());
+        if (refusal.isNew()) {
             emit(eventPrefix + "_refused", process.node(), reason);
         }
         if (pool.allHostsRefused() && slots != null && slots.hasAlternative()) {
@@ -341,6 +345,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
                 .onMessage(Request.class, this::onRequest)
                 .onMessage(Hosts.class, this::onHosts)
                 .onMessage(HostGone.class, this::onHostGone)
+                .onMessage(ResumeHost.class, this::onResumeHost)
                 .onMessage(ProcessReport.class, this::onReport)
                 .onMessage(Poll.class, this::onPoll)
                 .onSignal(PostStop.class, this::onPostStop);
@@ -366,13 +371,19 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
 
     private Behavior<Message> onHosts(Hosts hosts) {
         this.hosts = hosts.reachable();
-
         return this;
     }
 
     private Behavior<Message> onHostGone(HostGone gone) {
         if (pool != null) {
             pool.processesOn(gone.host()).forEach(process -> drop(process, "its node left the cluster"));
+        }
+        return this;
+    }
+
+    private Behavior<Message> onResumeHost(ResumeHost message) {
+        if (pool != null) {
+            pool.resume(message.host());
         }
         return this;
     }
@@ -397,16 +408,16 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
 
     private void onEnded(RemoteProcess process, Ended end) {
         if (end.why() == Why.BUSY || (end.why() == Why.UNFIT && pool.hasStaleRecipe(process))) {
-            pool.onBusy(process);
+            timers.startSingleTimer(new ResumeHost(process.host()), pool.onBusy(process));
             getContext().stop(process.listener());
             lost(process);
         } else if (end.why() == Why.UNFIT) {
             rejectProcess(process, end.reason());
         } else {
-            boolean tooMany = recordLossAndCheckLimit();
+            Failures losses = countLoss();
             drop(process, end.reason());
-            if (tooMany) {
-                fail(lost + " processes in a row exited without a result, the last because " + end.reason());
+            if (losses.isFinal()) {
+                fail(losses.count() + " processes in a row exited without a result, the last because " + end.reason());
             }
         }
     }
@@ -424,10 +435,10 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
             pool.all().stream().filter(RemoteProcess::ready).forEach(this::assignWork);
         }
         if (!isClosing() && !ended && pool != null) {
-            long nowNs = System.nanoTime();
             pool.hosts(usableHosts());
-            pool.resendOrders(nowNs, this::outstanding);
-            pool.grow(nowNs, unassignedCount()).forEach(host -> getContext().watchWith(host, new HostGone(host)));
+            pool.resendOrders(System.nanoTime(), this::outstanding);
+            pool.grow(unassignedCount())
+                    .forEach(process -> getContext().watchWith(process.host(), new HostGone(process.host())));
             reportWaiting(pool.waitReason(noCapacityReason()));
         }
         if (!ended) {
