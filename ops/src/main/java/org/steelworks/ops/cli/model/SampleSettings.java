@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.io.CommandWords;
@@ -25,6 +26,7 @@ import org.steelworks.ops.run.identity.InputRule;
 import org.steelworks.ops.run.identity.InputRule.Finding;
 import org.steelworks.ops.run.identity.InputRule.Verdict;
 import org.steelworks.ops.run.identity.InputRule.Version;
+import org.steelworks.ops.run.identity.ResumeChanges;
 import org.steelworks.ops.run.play.EpisodeSettings;
 
 /**
@@ -51,6 +53,7 @@ record SampleSettings(
     private static final String REWARD = "reward";
     private static final String REWARD_NAME = "the reward";
     private static final String ENVIRONMENT = "environment";
+    private static final String SAMPLING = "sampling";
     private static final String DIGESTS = "digests";
     private static final String PROMPT_BYTES = "prompt_bytes";
 
@@ -68,15 +71,16 @@ record SampleSettings(
         List<String> warnings = new ArrayList<>();
         if (Files.exists(file) && out.resolve(SampledAnswers.ALL).toFile().length() > 0) {
             JsonNode saved = JSON.readTree(Files.readAllBytes(file));
-            if (!options(saved).equals(options(settings))) {
-                throw refusal(out, "that were generated with " + options(saved) + ", not with " + options(settings));
+            List<String> changed = ResumeChanges.ofSettings(options(saved), options(settings));
+            if (!changed.isEmpty()) {
+                throw refusal(out, "that were generated with other options (" + String.join("; ", changed) + ")");
             }
             if (!saved.path(ENVIRONMENT).equals(settings.path(ENVIRONMENT))) {
                 warnings.add("the episodes in " + out + " were played against "
                         + saved.path(ENVIRONMENT).asText() + ". If "
                         + settings.path(ENVIRONMENT).asText() + " is another environment, choose another folder");
             }
-            for (Finding finding : compareInputs(saved, settings, digests)) {
+            for (Finding finding : changedInputs(saved, settings, digests)) {
                 if (finding.verdict() == Verdict.EDITED && finding.name().equals(REWARD_NAME)) {
                     warnings.add(finding.describe() + ". The answers in " + out
                             + " keep their scores. To score them all again, choose another folder");
@@ -85,7 +89,7 @@ record SampleSettings(
                             .set(REWARD, saved.path(DIGESTS).path(REWARD));
                 } else if (finding.verdict() == Verdict.MOVED) {
                     warnings.add(finding.describe());
-                } else if (finding.verdict() != Verdict.SAME) {
+                } else {
                     throw refusal(out, "for other inputs (" + finding.describe() + ")");
                 }
             }
@@ -109,7 +113,7 @@ record SampleSettings(
         settings.put(PROMPTS, location(prompts));
         settings.put("completions", completions).put("max_new_tokens", maxNewTokens);
         settings.put(REWARD, rewardCommand.isEmpty() ? reward : String.join(" ", rewardCommand));
-        settings.put("sampling", sampling.toString());
+        settings.put(SAMPLING, StoredSampling.write(sampling));
         columns.forEach((role, column) -> settings.put(role.name().toLowerCase(Locale.ROOT) + "_column", column));
         episodes.ifPresent(given -> given.options()
                 .forEach(settings.put(ENVIRONMENT, given.environment().url())::put));
@@ -130,32 +134,35 @@ record SampleSettings(
     }
 
     /** The settings that are compared as they are. */
-    private static JsonNode options(JsonNode settings) {
-        return settings.<ObjectNode>deepCopy()
-                .remove(List.of(MODEL, BASE, PROMPTS, REWARD, ENVIRONMENT, DIGESTS, PROMPT_BYTES));
+    private static Map<String, String> options(JsonNode settings) {
+        Map<String, String> options =
+                StoredSampling.read(settings.path(SAMPLING).asText());
+        settings.properties()
+                .forEach(field -> options.put(field.getKey(), field.getValue().asText()));
+        options.keySet().removeAll(Set.of(SAMPLING, MODEL, BASE, PROMPTS, REWARD, ENVIRONMENT, DIGESTS, PROMPT_BYTES));
+        return options;
     }
 
-    private List<Finding> compareInputs(JsonNode saved, JsonNode current, ContentDigests digests) {
-        List<Finding> findings = new ArrayList<>();
-        findings.add(ContentDigests.compare(
-                "the model", version(saved, MODEL), location(model.path()), path -> digests.model(path, model.base())));
+    private List<Finding> changedInputs(JsonNode saved, JsonNode current, ContentDigests digests) {
+        ResumeChanges changes = new ResumeChanges();
+        changes.compare(
+                "the model", version(saved, MODEL), location(model.path()), path -> digests.model(path, model.base()));
         if (!saved.path(DIGESTS).has(MODEL)) {
-            findings.add(ContentDigests.compare(
-                    "--base", version(saved, BASE), current.path(BASE).asText(), digests::weights));
+            changes.compare("--base", version(saved, BASE), current.path(BASE).asText(), digests::weights);
         }
         Version savedTokenizer = version(saved, TOKENIZER);
         Finding tokenizer =
                 InputRule.compare("the tokenizer or chat template", savedTokenizer, version(current, TOKENIZER), true);
         if (tokenizer.verdict() != Verdict.SAME
                 && !savedTokenizer.digest().equals(tokenizer().flatMap(digests::earlierChatTokenizer))) {
-            findings.add(tokenizer);
+            changes.add(tokenizer);
         }
         Version savedPrompts = version(saved, PROMPTS);
         if (!hasOnlyGrown(savedPrompts, saved.path(PROMPT_BYTES).asLong(Long.MAX_VALUE))) {
-            findings.add(ContentDigests.compare("--prompts", savedPrompts, location(prompts), digests::dataFiles));
+            changes.compare("--prompts", savedPrompts, location(prompts), digests::dataFiles);
         }
-        findings.add(InputRule.compare(REWARD_NAME, rewardVersion(saved), rewardVersion(current), true));
-        return findings;
+        changes.add(InputRule.compare(REWARD_NAME, rewardVersion(saved), rewardVersion(current), true));
+        return changes.inputs();
     }
 
     /** Appended prompts leave the answers so far valid. */

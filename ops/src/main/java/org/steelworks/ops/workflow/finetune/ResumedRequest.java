@@ -8,14 +8,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.ops.run.identity.ContentDigests;
 import org.steelworks.ops.run.identity.InputRule.Finding;
-import org.steelworks.ops.run.identity.InputRule.Verdict;
 import org.steelworks.ops.run.identity.InputRule.Version;
+import org.steelworks.ops.run.identity.ResumeChanges;
 import org.steelworks.ops.run.recipe.RunRecipes;
 
 /**
@@ -36,18 +38,29 @@ record ResumedRequest(Request request, Request planned, OutputFolder folder) {
         for (RequestPaths candidate : candidates) {
             Request planned = candidate.applyTo(request);
             if (folder.matchesRequest(planned)
-                    && planned.hasTeacher() == request.hasTeacher()
-                    && planned.data().size() == request.data().size()
-                    && planned.validation().size() == request.validation().size()
-                    && fixedSettings(planned).equals(fixedSettings(request))
-                    && withoutFiles(planned.reward()).equals(withoutFiles(request.reward()))) {
+                    && changedOptions(planned, request).isEmpty()) {
                 return new ResumedRequest(request, planned, folder);
             }
         }
-        throw new IllegalArgumentException(folder.dir()
-                + " was started with another model, other data or other options: repeat that command with --resume,"
-                + " or name another folder with --out. steel fork continues its run with another learning rate or"
-                + " length");
+        List<String> changed = changedOptions(candidates.get(0).applyTo(request), request);
+        throw new IllegalArgumentException(folder.dir() + " was started with another model, other data or other options"
+                + (changed.isEmpty() ? "" : " (" + String.join("; ", changed) + ")")
+                + ": repeat that command with --resume, or name another folder with --out. steel fork continues its run"
+                + " with another learning rate or length");
+    }
+
+    private static List<String> changedOptions(Request planned, Request request) {
+        return ResumeChanges.ofSettings(fixedOptions(planned), fixedOptions(request));
+    }
+
+    /** What a resume must repeat of the options that {@link RequestPaths} stores. */
+    private static Map<String, Object> fixedOptions(Request request) {
+        return new TreeMap<>(Map.of(
+                "--teacher", request.hasTeacher() ? "set" : "not set",
+                "the number of --data paths", request.data().size(),
+                "the number of --validation paths", request.validation().size(),
+                "--set", fixedSettings(request),
+                "--reward", withoutFiles(request.reward())));
     }
 
     private static List<String> fixedSettings(Request request) {
@@ -75,28 +88,21 @@ record ResumedRequest(Request request, Request planned, OutputFolder folder) {
      */
     List<String> checkInputs() throws IOException {
         ContentDigests digests = new ContentDigests();
-        List<Finding> findings = new ArrayList<>();
-        compareModel(digests).ifPresent(findings::add);
-        compareTeacher(digests).ifPresent(findings::add);
+        ResumeChanges changes = new ResumeChanges();
+        compareModel(digests).ifPresent(changes::add);
+        compareTeacher(digests).ifPresent(changes::add);
         List<Path> plannedInputs = planned.inputs().toList();
         List<Path> inputs = request.inputs().toList();
         for (int i = 0; i < inputs.size(); i++) {
-            findings.add(ContentDigests.compare(
+            changes.compare(
                     i < request.data().size() ? "--data" : "--validation",
                     new Version(plannedInputs.get(i).toString(), folder.storedDigest(i)),
                     inputs.get(i).toString(),
-                    digests::dataFiles));
+                    digests::dataFiles);
         }
-        List<String> replaced = findings.stream()
-                .filter(Finding::isOtherInput)
-                .map(Finding::describe)
-                .toList();
-        if (!replaced.isEmpty()) {
-            throw new IllegalArgumentException(folder.dir() + " was started with other inputs: "
-                    + String.join("; ", replaced) + ". Resume with those inputs, or name another folder with --out");
-        }
-        return findings.stream()
-                .filter(finding -> finding.verdict() != Verdict.SAME)
+        List<Finding> tolerated = changes.refuseOtherInputs(others -> folder.dir() + " was started with other inputs: "
+                + others + ". Resume with those inputs, or name another folder with --out");
+        return tolerated.stream()
                 .map(finding -> finding.describe()
                         + ". The run keeps its own copy. To train on this one, name another folder with --out")
                 .toList();

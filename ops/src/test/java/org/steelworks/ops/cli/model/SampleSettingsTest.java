@@ -98,6 +98,26 @@ class SampleSettingsTest {
         assertThat(sample().exitCode()).isZero();
     }
 
+    /** The text has the format of release 0.4.0. The digests depend on the test's model, so they stay. */
+    @Test
+    void shouldResumeAReleasedFolderAndNameAChangedOption() throws IOException {
+        Path file = project.resolve("out/sample.json");
+        String released =
+                """
+                {"model":"%1$s/model","prompts":"%1$s/prompts.jsonl","completions":1,"max_new_tokens":1,\
+                "reward":"sh %1$s/reward.sh","sampling":"Sampling[temperature=0.0, topK=0, topP=1.0, minP=0.0, \
+                repetitionPenalty=1.0, seed=0, adjustments=LogitAdjustments[frequencyPenalty=0.0, \
+                presencePenalty=0.0, bias={}]]","prompt_bytes":29,"digests":%2$s}\
+                """
+                        .formatted(project, Steel.JSON.readTree(file.toFile()).get("digests"));
+        Files.writeString(file, released);
+        assertThat(sample().exitCode()).isZero();
+        assertThat(file).hasContent(released);
+
+        Files.writeString(file, released.replace("topK=0", "topK=5"));
+        assertRefused("other options (top_k was 5 and is now 0)");
+    }
+
     @Test
     void shouldResumeAFolderWithoutDigests() throws IOException {
         Path file = project.resolve("out/sample.json");

@@ -207,7 +207,7 @@ class FinetuneCommandTest {
         assertThat(resumed.overrides())
                 .containsExactly("train.recompute_layers=1", "model.init=\"" + moved.resolve("model") + "\"");
         assertThatThrownBy(() -> ResumedRequest.of(request(moved, "train.seed=1"), out))
-                .hasMessageContaining("other options");
+                .hasMessageContaining("other options (--set was [] and is now [train.seed=1])");
         Files.writeString(moved.resolve("rows.csv"), "a,2");
         assertThatThrownBy(resumed::checkInputs).hasMessageContaining("rows.csv differs from");
     }

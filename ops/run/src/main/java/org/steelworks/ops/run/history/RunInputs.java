@@ -32,6 +32,7 @@ import org.steelworks.ops.run.identity.InputRule;
 import org.steelworks.ops.run.identity.InputRule.Finding;
 import org.steelworks.ops.run.identity.InputRule.Verdict;
 import org.steelworks.ops.run.identity.InputRule.Version;
+import org.steelworks.ops.run.identity.ResumeChanges;
 import org.steelworks.ops.run.identity.StoredTeacher;
 import org.steelworks.ops.run.recipe.FolderRecipe;
 import org.steelworks.ops.run.recipe.RunRecipes;
@@ -74,8 +75,7 @@ public final class RunInputs {
      * @throws IllegalArgumentException if the recipe names another input
      */
     public static List<String> check(String recipe, Path dir) throws IOException {
-        RunInputs inputs = of(recipe, dir, false);
-        return inputs.warnings(inputs.findings());
+        return of(recipe, dir, false).warnings();
     }
 
     /**
@@ -86,7 +86,7 @@ public final class RunInputs {
      */
     public static List<String> accept(String recipe, Path dir, boolean restricted) throws IOException {
         RunInputs inputs = of(recipe, dir, restricted);
-        List<String> warnings = inputs.warnings(inputs.findings());
+        List<String> warnings = inputs.warnings();
         Optional<String> known = inputs.record.digest(REWARD_COMMAND);
         Optional<String> current = inputs.program().digest();
         if (current.isPresent() && !current.equals(known) && TuningRun.isPrepared(dir)) {
@@ -99,7 +99,7 @@ public final class RunInputs {
     /** Describes each input of a job's recipe that is not that of the run which was downloaded into {@code staged}. */
     public static List<String> replacedInRestoredRun(String mirroredRecipe, String recipe, Path staged)
             throws IOException {
-        return replaced(new RunInputs(mirroredRecipe, recipe, staged, true).findings());
+        return new RunInputs(mirroredRecipe, recipe, staged, true).changes().otherInputs();
     }
 
     /**
@@ -107,7 +107,7 @@ public final class RunInputs {
      * unreadable one does not count, because the folder could not be prepared from it again.
      */
     static boolean anyDiffers(String recipe, Path dir, boolean restricted) throws IOException {
-        return of(recipe, dir, restricted).findings().stream()
+        return of(recipe, dir, restricted).changes().inputs().stream()
                 .anyMatch(finding -> finding.verdict() != Verdict.UNREADABLE);
     }
 
@@ -122,20 +122,11 @@ public final class RunInputs {
                 == Verdict.EDITED;
     }
 
-    private static List<String> replaced(List<Finding> findings) {
-        return findings.stream()
-                .filter(Finding::isOtherInput)
-                .map(Finding::describe)
-                .toList();
-    }
-
-    private List<String> warnings(List<Finding> findings) throws IOException {
-        List<String> replaced = replaced(findings);
-        if (!replaced.isEmpty()) {
-            throw new IllegalArgumentException(dir + " holds a run with other inputs: " + String.join("; ", replaced)
-                    + ". To train on these inputs, give the run another folder. To keep its steps, resume with the"
-                    + " recipe recorded in " + dir.resolve(RunFolder.RECIPE));
-        }
+    private List<String> warnings() throws IOException {
+        List<Finding> findings = changes()
+                .refuseOtherInputs(others -> dir + " holds a run with other inputs: " + others
+                        + ". To train on these inputs, give the run another folder. To keep its steps, resume with the"
+                        + " recipe recorded in " + dir.resolve(RunFolder.RECIPE));
         List<String> warnings = new ArrayList<>();
         boolean rewardChanged = false;
         for (Finding finding : findings) {
@@ -157,22 +148,19 @@ public final class RunInputs {
         return warnings;
     }
 
-    /** Returns a finding for each input that is not the same. */
-    private List<Finding> findings() throws IOException {
-        List<Finding> findings = new ArrayList<>();
+    private ResumeChanges changes() throws IOException {
+        ResumeChanges changes = new ResumeChanges();
         Stream.of(startingModel(), teacher(), configuration(), tokenizer(), reference(), reward())
-                .forEach(finding -> finding.ifPresent(findings::add));
+                .forEach(finding -> finding.ifPresent(changes::add));
         for (String key : requested.inputs().keySet()) {
             boolean isTraining = key.startsWith(FixedRecipeKeys.TRAIN_DATA);
             if (isTraining || key.startsWith(FixedRecipeKeys.VALIDATION_DATA)) {
                 fetchIfMoved(key);
                 compare(key, record.digest(key), isTraining ? digests::trainingExamples : digests::validationExamples)
-                        .ifPresent(findings::add);
+                        .ifPresent(changes::add);
             }
         }
-        return findings.stream()
-                .filter(finding -> finding.verdict() != Verdict.SAME)
-                .toList();
+        return changes;
     }
 
     private Optional<Finding> startingModel() throws IOException {
