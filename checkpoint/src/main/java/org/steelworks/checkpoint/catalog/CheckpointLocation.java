@@ -120,6 +120,13 @@ public final class CheckpointLocation {
         return newest(path, CheckpointCatalog::fault);
     }
 
+    /** Like {@link #find}, but reads only manifests. */
+    public static SearchResult findUnverified(Path path) throws IOException {
+        return Files.exists(path.resolve(Manifest.FILE))
+                ? new SearchResult(CheckpointFolder.open(new DirectoryStore(path), ""), List.of())
+                : newest(path, unverified -> null);
+    }
+
     /**
      * Like {@link #find} for a run folder or a folder of checkpoints, but validates each candidate with {@code check}.
      *

@@ -14,7 +14,7 @@ import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
 import org.steelworks.checkpoint.huggingface.ModelImport;
-import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.checkpoint.huggingface.ModelKind;
 import org.steelworks.core.hub.HubCache;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.StepName;
@@ -54,7 +54,7 @@ final class ConventionReader {
     }
 
     static ModelConventions ofFiles(Path folder, Path override) throws IOException {
-        boolean isConfigured = Files.isRegularFile(folder.resolve("config.json")) && !PeftConfig.isIn(folder);
+        boolean isConfigured = ModelKind.of(folder) == ModelKind.CONFIGURED;
         return ofFolder(
                 folder,
                 Optional.of(override == null ? folder : override),

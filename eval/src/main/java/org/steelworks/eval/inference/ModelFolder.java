@@ -13,14 +13,12 @@ import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.format.CheckpointMetadata;
-import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.CheckpointWeights;
 import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelImport;
-import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.checkpoint.huggingface.ModelKind;
 import org.steelworks.checkpoint.huggingface.WeightSource;
-import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.model.MergedAdapter;
 import org.steelworks.core.model.Parameter;
@@ -84,7 +82,7 @@ public final class ModelFolder implements Closeable {
         if (base == null) {
             return find(path, null);
         }
-        if (!Files.isRegularFile(base.resolve("config.json")) || PeftConfig.isIn(base)) {
+        if (ModelKind.of(base) != ModelKind.CONFIGURED) {
             throw new NoSuchFileException("--base " + base + " is not a model folder with config.json and weights:"
                     + " give such a folder or a hub name; steel export makes one from a run or an adapter");
         }
@@ -113,21 +111,20 @@ public final class ModelFolder implements Closeable {
      */
     public static ModelFolder openMetadata(Path path) throws IOException {
         Path folder = path.toAbsolutePath().normalize();
-        if (!Files.isDirectory(folder)
-                || PeftConfig.isIn(folder)
-                || Files.isRegularFile(folder.resolve("config.json"))) {
+        if (!Files.isDirectory(folder) || ModelKind.of(folder).hasConfiguration()) {
             return open(path);
         }
-        CheckpointLocation.SearchResult found = Files.exists(folder.resolve(Manifest.FILE))
-                ? new CheckpointLocation.SearchResult(CheckpointFolder.open(new DirectoryStore(folder), ""), List.of())
-                : CheckpointLocation.newest(folder, checkpoint -> null);
+        CheckpointLocation.SearchResult found = CheckpointLocation.findUnverified(folder);
         return of(found, new CheckpointWeights(found.checkpoint()), tokenizerCandidates(folder));
     }
 
     /** Whether a path is a PEFT adapter, a LoRA checkpoint or a LoRA run. */
     public static boolean isAdapter(Path path) throws IOException {
-        return PeftConfig.isIn(path)
-                || (!Files.isRegularFile(path.resolve("config.json")) && hasLora(CheckpointLocation.find(path)));
+        return switch (ModelKind.of(path)) {
+            case ADAPTER -> true;
+            case CONFIGURED -> false;
+            case BARE_WEIGHTS, CHECKPOINTS -> hasLora(CheckpointLocation.find(path));
+        };
     }
 
     private static ModelFolder find(Path path, Path base) throws IOException {
@@ -140,18 +137,23 @@ public final class ModelFolder implements Closeable {
             throw new NoSuchFileException(path + ": is a file; give the folder that holds the model");
         }
         Path folder = path.toAbsolutePath().normalize();
-        if (PeftConfig.isIn(folder)) {
-            return ofPeft(folder, nameOf(folder, path.toString()), base);
-        }
-        if (Files.isRegularFile(folder.resolve("config.json"))) {
-            ModelImport model = ModelImport.open(folder);
-            String provenance = "weights of " + nameOf(folder, String.valueOf(folder.getFileName()));
-            ModelFolder opened = new ModelFolder(
-                    nameOf(folder, path.toString()), provenance, null, model.spec(), model, List.of(folder), List.of());
-            opened.huggingFaceDir = folder;
-            opened.noteRopeConflict(folder);
-            return opened;
-        }
+        return switch (ModelKind.of(folder)) {
+            case ADAPTER -> ofPeft(folder, nameOf(folder, path.toString()), base);
+            case CONFIGURED -> ofHuggingFace(folder, nameOf(folder, path.toString()));
+            case BARE_WEIGHTS, CHECKPOINTS -> ofCheckpoints(folder, base);
+        };
+    }
+
+    private static ModelFolder ofHuggingFace(Path folder, String name) throws IOException {
+        ModelImport model = ModelImport.open(folder);
+        String provenance = "weights of " + nameOf(folder, String.valueOf(folder.getFileName()));
+        ModelFolder opened = new ModelFolder(name, provenance, null, model.spec(), model, List.of(folder), List.of());
+        opened.huggingFaceDir = folder;
+        opened.noteRopeConflict(folder);
+        return opened;
+    }
+
+    private static ModelFolder ofCheckpoints(Path folder, Path base) throws IOException {
         CheckpointLocation.SearchResult found = CheckpointLocation.find(folder);
         return hasLora(found)
                 ? of(found, AdaptedModel.of(found.checkpoint(), base), tokenizerCandidates(folder))

@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
-import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.checkpoint.huggingface.ModelKind;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Disk;
@@ -47,8 +47,6 @@ record FindCheckpoint(JobId job, Path model, Path replayed, boolean confined) im
     }
 
     static boolean isCheckpointLocation(Path model) {
-        return Files.isDirectory(model)
-                && !Files.isRegularFile(model.resolve("config.json"))
-                && !PeftConfig.isIn(model);
+        return Files.isDirectory(model) && !ModelKind.of(model).hasConfiguration();
     }
 }

@@ -15,6 +15,7 @@ import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
+import org.steelworks.checkpoint.huggingface.ModelKind;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.checkpoint.huggingface.SourceFolder;
@@ -47,7 +48,6 @@ public final class InitialWeights {
     public static final String STEP_FOLDER = "start.step";
 
     private static final String FOLDER = AdaptedModel.INITIAL_MODEL_FOLDER;
-    private static final String CONFIG = "config.json";
 
     private InitialWeights() {}
 
@@ -189,7 +189,7 @@ public final class InitialWeights {
     }
 
     static boolean isWholeModel(Path folder) {
-        return Files.isRegularFile(folder.resolve(CONFIG)) && !PeftConfig.isIn(folder);
+        return ModelKind.of(folder) == ModelKind.CONFIGURED;
     }
 
     /** @param conventions null for those of {@code init}, which is not read if the copy exists */

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.huggingface.ModelKind;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Fingerprint;
@@ -135,7 +136,7 @@ record RunTeacher(RunSpec.Training spec, Path dir, boolean confined, Replay.List
     /** A model card is published, so the name has no folders of this machine. */
     private static String name(Path source) throws IOException {
         Path folder = StepName.folderOf(source);
-        if (!folder.equals(source) || PeftConfig.isIn(folder) || Files.isRegularFile(folder.resolve("config.json"))) {
+        if (!folder.equals(source) || ModelKind.of(folder).hasConfiguration()) {
             return ModelFolder.nameOf(source, String.valueOf(source.getFileName()));
         }
         try (ModelFolder model = ModelFolder.openMetadata(folder)) {

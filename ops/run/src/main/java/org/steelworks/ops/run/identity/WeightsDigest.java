@@ -12,9 +12,9 @@ import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.ModelImport;
+import org.steelworks.checkpoint.huggingface.ModelKind;
 import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.checkpoint.huggingface.WeightSource;
-import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.model.ParameterTable;
@@ -36,21 +36,30 @@ record WeightsDigest(DigestCache cache, @Nullable Path base) {
      * @throws IOException also for a {@code RUN@STEP} without a checkpoint, which would need a replay
      */
     String of(Path model, @Nullable ModelSpec architecture) throws IOException {
-        if (PeftConfig.isIn(model)) {
-            return cached(model, modelFiles(model, PeftConfig.read(model, base).baseFolder()));
+        return switch (ModelKind.of(model)) {
+            case ADAPTER ->
+                cached(model, modelFiles(model, PeftConfig.read(model, base).baseFolder()));
+            case CONFIGURED, BARE_WEIGHTS -> ofWeights(model, architecture);
+            case CHECKPOINTS -> ofCheckpoint(checkpoint(model));
+        };
+    }
+
+    private String ofWeights(Path model, @Nullable ModelSpec architecture) throws IOException {
+        if (!RunInputCopies.hasWeights(model)) {
+            throw new IOException(model + " lacks a file of its weights");
         }
-        if (RunInputCopies.hasWeights(model)) {
-            ModelSpec spec = architecture == null
-                    ? ModelImport.readSpec(model)
-                    : ContentDigests.configuration(model.resolve("config.json").toString())
-                            .orElse(architecture);
-            return cache.derived(CACHE_NAME, modelFiles(model), () -> {
-                try (ModelImport weights = ModelImport.open(model, spec)) {
-                    return weights.digest().hex();
-                }
-            });
-        }
-        CheckpointFolder checkpoint = checkpoint(model);
+        ModelSpec spec = architecture == null
+                ? ModelImport.readSpec(model)
+                : ContentDigests.configuration(model.resolve("config.json").toString())
+                        .orElse(architecture);
+        return cache.derived(CACHE_NAME, modelFiles(model), () -> {
+            try (ModelImport weights = ModelImport.open(model, spec)) {
+                return weights.digest().hex();
+            }
+        });
+    }
+
+    private String ofCheckpoint(CheckpointFolder checkpoint) throws IOException {
         Path folder = Path.of(checkpoint.name());
         // The manifest has the checksums of the checkpoint's other files.
         List<Path> files = new ArrayList<>(List.of(folder.resolve(Manifest.FILE)));
@@ -88,8 +97,6 @@ record WeightsDigest(DigestCache cache, @Nullable Path base) {
                             candidate -> candidate.manifest().facts().step() == step ? null : "it is another step")
                     .checkpoint();
         }
-        return Files.exists(model.resolve(Manifest.FILE))
-                ? CheckpointFolder.open(new DirectoryStore(model), "")
-                : CheckpointLocation.newest(model, unverified -> null).checkpoint();
+        return CheckpointLocation.findUnverified(model).checkpoint();
     }
 }

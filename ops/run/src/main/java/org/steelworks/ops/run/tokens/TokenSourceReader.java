@@ -2,7 +2,6 @@ package org.steelworks.ops.run.tokens;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.huggingface.ModelImport;
-import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.checkpoint.huggingface.ModelKind;
 import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.recipe.ModelConfigReader;
@@ -109,7 +108,7 @@ final class TokenSourceReader {
     static Optional<Start> start(String init, Optional<KnownTokenizer> named) {
         Path folder = StepName.folderOf(Path.of(init));
         try {
-            if (Files.isRegularFile(folder.resolve("config.json")) && !PeftConfig.isIn(folder)) {
+            if (ModelKind.of(folder) == ModelKind.CONFIGURED) {
                 // The weights of a hub model may not be downloaded yet.
                 ModelSpec spec = ModelImport.readSpec(folder);
                 StartTokenizer tokenizer = startTokenizer(folder, named).orElseGet(StartTokenizer.Unknown::new);

@@ -16,10 +16,8 @@ import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.format.FormatException;
-import org.steelworks.checkpoint.format.Manifest;
+import org.steelworks.checkpoint.huggingface.ModelKind;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
-import org.steelworks.checkpoint.huggingface.PeftConfig;
-import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.device.DeviceHistory;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.device.Work;
@@ -58,14 +56,11 @@ public record ModelTrust(Path run, long step, String doubt) {
             return Optional.of(
                     new ModelTrust(RunFolder.of(name.get().run()), name.get().step(), ""));
         }
-        if (PeftConfig.isIn(model) || Files.isRegularFile(model.resolve("config.json"))) {
+        if (ModelKind.of(model).hasConfiguration()) {
             return ofExport(model.toAbsolutePath().normalize());
         }
         try {
-            CheckpointFolder checkpoint = Files.exists(model.resolve(Manifest.FILE))
-                    ? CheckpointFolder.open(new DirectoryStore(model), "")
-                    : CheckpointLocation.newest(model, unverified -> null).checkpoint();
-            return Optional.of(of(checkpoint));
+            return Optional.of(of(CheckpointLocation.findUnverified(model).checkpoint()));
         } catch (NoSuchFileException | FormatException noCheckpoint) {
             return Optional.empty();
         }
