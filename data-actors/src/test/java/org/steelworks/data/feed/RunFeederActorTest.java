@@ -213,10 +213,10 @@ class RunFeederActorTest {
         }
         assertThat(expectReport(RunFeeder.Waiting.class).reason()).hasToString("the run waits for data nodes to join");
 
-        clock.addAndGet(RunFeeder.RETRY_INTERVAL_NS);
+        clock.addAndGet(FeedFailover.RETRY_INTERVAL_NS);
         reports.expectNoMessage(Duration.ofMillis(2500));
         lateNode.withShards();
-        clock.addAndGet(RunFeeder.RETRY_INTERVAL_NS);
+        clock.addAndGet(FeedFailover.RETRY_INTERVAL_NS);
 
         assertThat(expectReport(RunFeeder.Waiting.class).reason().english()).isEmpty();
         assertThat(nodeOf(expectReport(RunFeeder.Ready.class).source())).isSameAs(lateNode);
