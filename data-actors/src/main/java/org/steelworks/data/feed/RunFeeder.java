@@ -30,7 +30,7 @@ import org.steelworks.data.shard.ShardListing;
  *
  * <p>All data nodes are asked to open the shards, and {@link FeedRule} picks one. Every node sends identical blocks, so
  * an unnecessary failover is harmless. This actor owns one {@link RemoteFeed} for each node, and the run's current
- * request. It passes the nodes' replies to {@link FeedFailover}, {@link ShardChecks} and {@link ShardAdditions}.
+ * request. It passes the nodes' replies to {@link FeedFailover}, {@link ChecksumRechecks} and {@link ShardAdditions}.
  *
  * <p>The owner receives {@link Ready} once. Only {@link Waiting} and {@link Failed} can precede it. After {@link FailedOver},
  * the next generation must use the new source. {@link Failed} and {@link Damaged} are final.
@@ -123,7 +123,7 @@ public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     private final LongSupplier nanoClock;
     private final ActorRef<RemoteFeed.Event> events;
     private final ShardAdditions additions = new ShardAdditions();
-    private final ShardChecks checks = new ShardChecks();
+    private final ChecksumRechecks checks = new ChecksumRechecks();
     private final FeedFailover failover;
     private final Set<ActorRef<FeedHost.Command>> contactedHosts = new HashSet<>();
     private ShardRequest request;

@@ -10,7 +10,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * asked once for it. A damaged shard gets no answer here, because its node reports the damage. It is used on the {@link
  * RunFeeder}'s thread.
  */
-final class ShardChecks {
+final class ChecksumRechecks {
     /** The number of the latest check that each node was asked for. */
     private final Map<ActorRef<RemoteFeed.Command>, Long> requested = new HashMap<>();
 
