@@ -135,7 +135,7 @@ final class Planner {
             Recipe recipe = sampleRecipe();
             Optional<RecipeDraft> taught = hasOwnTemplate(recipe) ? Optional.empty() : teachersFormat(recipe);
             if (taught.isPresent()) {
-                log.accept(TeacherFormat.CHOSEN);
+                log.accept(FormatPlanner.CHOSEN);
                 draft = taught.get();
             }
             describeExamples(planThinking(split), layout, split);
@@ -478,7 +478,7 @@ final class Planner {
             boolean isReplaced = barePrompts
                     && untrained.filter(eos -> eos.isReplacedIn(run)).isPresent();
             if (isReplaced || !prefersPlain(untrained, recipe)) {
-                log.accept(TeacherFormat.CHOSEN);
+                log.accept(FormatPlanner.CHOSEN);
                 draft = taught.get();
                 return isReplaced || (isTrained && untrained.isEmpty());
             }
@@ -500,7 +500,7 @@ final class Planner {
     /** The teacher's format never replaces the user's choice. */
     private Optional<RecipeDraft> teachersFormat(Recipe recipe) throws IOException {
         return request.hasTeacher() && TemplateDefault.applies(recipe)
-                ? new TeacherFormat(reader, candidate -> measuringRecipe(candidate, SAMPLE)).applyTo(draft)
+                ? new FormatPlanner(reader, candidate -> measuringRecipe(candidate, SAMPLE)).applyTo(draft)
                 : Optional.empty();
     }
 

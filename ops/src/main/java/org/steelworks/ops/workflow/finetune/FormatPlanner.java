@@ -21,7 +21,7 @@ import org.steelworks.text.tokens.InvalidTokenizer;
  *
  * @param sampleRecipe reads a draft as a recipe on a sample of the training examples
  */
-record TeacherFormat(DraftReader reader, Function<RecipeDraft, Recipe> sampleRecipe) {
+record FormatPlanner(DraftReader reader, Function<RecipeDraft, Recipe> sampleRecipe) {
     static final String CHOSEN = "Format: the teacher's, because the model was not trained on a chat format of its own";
 
     /**
