@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IntSummaryStatistics;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.steelworks.core.digest.CanonicalJson;
@@ -18,6 +19,7 @@ import org.steelworks.data.finetune.example.RowsRequest;
 import org.steelworks.data.finetune.row.EpisodeRow;
 import org.steelworks.eval.episode.EpisodeJson;
 import org.steelworks.eval.episode.EpisodeStart;
+import org.steelworks.ops.run.export.UntrainedTokens;
 import org.steelworks.ops.run.finetune.TuningExamples;
 import org.steelworks.ops.run.play.EpisodeSettings;
 import org.steelworks.ops.run.play.LiveEpisodes;
@@ -27,8 +29,8 @@ import org.steelworks.ops.run.report.HeldOutEpisodes;
 import org.steelworks.ops.workflow.finetune.episode.EpisodeLengthRule;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Plans what depends on a run's environment: the size of a group, and the limits of an episode. Blocks on the network. */
-final class EpisodePlanner {
+/** Plans a run on the tasks of an environment: the size of a group, and the limits of an episode. Blocks on the network. */
+final class EpisodePlanner implements Planner.DataPlanner {
     /** The number of episodes that a worker on a GPU can use. */
     private static final int GPU_EPISODES = 256;
 
@@ -36,13 +38,55 @@ final class EpisodePlanner {
     private static final int OPENED_ROWS = 12;
 
     private final DraftReader reader;
+    private final ExampleFiles examples;
+    private final DevicePlanner devices;
     private final ModelTrials trials;
     private int groupsAtOnce = 1;
     private boolean hasEndlessTasks;
 
-    EpisodePlanner(DraftReader reader, ModelTrials trials) {
+    EpisodePlanner(DraftReader reader, ExampleFiles examples, DevicePlanner devices, ModelTrials trials) {
         this.reader = reader;
+        this.examples = examples;
+        this.devices = devices;
         this.trials = trials;
+    }
+
+    @Override
+    public void preview(RecipeDraft first) throws IOException {
+        ExampleFiles.Sample sample = sampleTasks(first, examples.split());
+        measurePrompts(sample.recipe().training(), List.of(ExampleFiles.SAMPLE));
+    }
+
+    @Override
+    public Planner.Basis prepare(RecipeDraft first) throws IOException {
+        ExampleSplit split = examples.split();
+        ExampleFiles.Sample sample = sampleTasks(first, split);
+        RunSpec.Training run = sample.recipe().training();
+        IntSummaryStatistics prompts = measurePrompts(run, List.of(ExampleFiles.SAMPLE, ExampleSplit.HELD_OUT));
+        DevicePlanner device = devices.supporting(run);
+        device.requireMemory(sample);
+        reader.console().download(sample.recipe());
+        FinetuneRule.Model model = FinetuneRule.Model.of(run)
+                .withHasUntrainedTokens(UntrainedTokens.of(run).isPresent());
+        Planner.Basis basis =
+                device.basis(sample.draft(), ExampleFiles.ON_SAMPLE, run, model, data(run, split, prompts));
+        return basis.withSampling(chooseLength(basis.costs().draft(), basis.rule(), prompts, basis.quantizes()));
+    }
+
+    /** Reports the split, and checks that the environment answers before anything is downloaded. */
+    private ExampleFiles.Sample sampleTasks(RecipeDraft first, ExampleSplit split) throws IOException {
+        RecipeDraft draft = examples.addTo(first);
+        split.report().forEach(this::log);
+        log(String.format(
+                Locale.ROOT,
+                "Data:   tasks of an environment, so %s; %,d to train on and %,d held out",
+                examples.data().kind(),
+                split.train(),
+                split.heldOut()));
+        int groupSize = groupSize(
+                examples.trainingOn(ExampleSplit.TRAIN, draft).training(),
+                devices.hardware().hasGpus());
+        return examples.sample(draft.with("grpo.completions", groupSize));
     }
 
     /**
@@ -50,7 +94,7 @@ final class EpisodePlanner {
      *
      * @throws IllegalArgumentException if the environment cannot hold a group
      */
-    int groupSize(RunSpec.Training run, boolean usesGpus) {
+    private int groupSize(RunSpec.Training run, boolean usesGpus) {
         ObjectiveSpec.Grpo grpo = run.objective().grpo();
         EnvironmentSpec environment = grpo.feedback().environment();
         int capacity = LiveEpisodes.capacity(
@@ -77,7 +121,7 @@ final class EpisodePlanner {
      *
      * @param files some files of the split
      */
-    IntSummaryStatistics measurePrompts(RunSpec.Training run, List<String> files) throws IOException {
+    private IntSummaryStatistics measurePrompts(RunSpec.Training run, List<String> files) throws IOException {
         List<EpisodeStart> starts = new ArrayList<>();
         for (String file : files) {
             List<String> rows = new EpisodeTrials(reader.folder().split(), run).rows(file);
@@ -122,7 +166,7 @@ final class EpisodePlanner {
     }
 
     /** Returns the facts for {@link FinetuneRule}, once the group's size and the prompts are known. */
-    FinetuneRule.Data data(RunSpec.Training run, ExampleSplit split, IntSummaryStatistics prompts) {
+    private FinetuneRule.Data data(RunSpec.Training run, ExampleSplit split, IntSummaryStatistics prompts) {
         int promptTokens = (int) reader.userDraft()
                 .count("grpo.prompt_tokens")
                 .orElse(EpisodeLengthRule.promptTokens(
@@ -136,8 +180,8 @@ final class EpisodePlanner {
      *
      * @param nf4 whether the run will store the model in 4 bits
      */
-    SamplingPlanner.Choice chooseLength(RecipeDraft draft, FinetuneRule rule, IntSummaryStatistics prompts, boolean nf4)
-            throws IOException {
+    private SamplingPlanner.Choice chooseLength(
+            RecipeDraft draft, FinetuneRule rule, IntSummaryStatistics prompts, boolean nf4) throws IOException {
         RecipeDraft sized = (nf4 ? StepCosts.withAdapter(draft, reader.request(), true) : draft)
                 .with("grpo.prompt_tokens", rule.shapes().maxLength());
         int turns = reader.read(sized.with("grpo.new_tokens", 1))

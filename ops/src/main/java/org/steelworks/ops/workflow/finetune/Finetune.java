@@ -144,9 +144,7 @@ public final class Finetune {
         folder.begin(request);
         try {
             folder.recordInputs(request);
-            Planner planner = new Planner(console, request, folder, hardware, deviceRequested, workerSettings, clock);
-            planner.askFor(results);
-            planner.plan();
+            new Planner(console, request, folder, hardware, deviceRequested, workerSettings, clock).plan(results);
         } finally {
             if (!folder.isPlanned()) {
                 folder.discard();

@@ -7,8 +7,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.run.report.HeldOutQuestions;
+import org.steelworks.ops.run.report.ModelSizes;
 
 /**
  * Chooses the fine-tuning hyperparameters from the model size, the data size, the machine's speed and the time budget.
@@ -53,13 +56,23 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
      * @param trainedOnChatTokens whether the model was trained on the special tokens of the chat template
      * @param hasUntrainedTokens whether tokens were added to the model, and their rows have not been trained
      */
+    @RecordBuilder
     record Model(
             long parameters,
             int hiddenSize,
             int contextLength,
             boolean dense,
             boolean trainedOnChatTokens,
-            boolean hasUntrainedTokens) {
+            boolean hasUntrainedTokens)
+            implements FinetuneRuleModelBuilder.With {
+        /** Returns a run's model, on the assumption that all its tokens were trained. */
+        static Model of(RunSpec.Training run) {
+            ModelSpec spec = run.model().spec();
+            boolean dense = !spec.feedForward().mixesPositions();
+            return new Model(
+                    ModelSizes.parameters(spec), spec.hiddenSize(), ModelSizes.contextLength(run), dense, true, false);
+        }
+
         boolean isTiny() {
             return parameters < TINY_MODEL_PARAMETERS;
         }

@@ -65,6 +65,25 @@ final class StepCosts implements FinetuneRule.Machine {
         return costs;
     }
 
+    /** Returns the costs before the length of GRPO's answers is chosen. */
+    StepCosts ofShortAnswers() {
+        return kind.readsPromptsOnly() ? with("grpo.new_tokens", 1) : this;
+    }
+
+    StepCosts withSampling(SamplingPlanner.Choice sampling) {
+        List<String> overrides = Stream.concat(probeOverrides.stream(), sampling.probeOverrides().stream())
+                .toList();
+        return new StepCosts(reader, hardware, sampling.draft(), overrides, kind, layers, cpuWorkers);
+    }
+
+    RecipeDraft draft() {
+        return draft;
+    }
+
+    Hardware hardware() {
+        return hardware;
+    }
+
     /** Applies the shape to the draft, with the number of workers that is fastest. */
     RecipeDraft draftForShape(StepConfig shape) {
         return draftForShape(shape, workersCache.computeIfAbsent(shape, this::fastestWorkers));

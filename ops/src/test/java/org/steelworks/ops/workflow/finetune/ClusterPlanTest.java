@@ -195,7 +195,7 @@ class ClusterPlanTest {
                         false,
                         List.of(),
                         () -> 0)
-                .plan();
+                .plan(JobResults.MODEL);
         return RecipeOptions.read(command.getCommandSpec(), out.recipe(), List.of(), null)
                 .training();
     }

@@ -281,7 +281,7 @@ class PlannedRecipeTest {
         out = new OutputFolder(Files.createTempDirectory(folder, "out"));
         out.begin(request);
         new Planner(new CommandConsole(command.getCommandSpec()), request, out, hardware, false, List.of(), () -> 0)
-                .plan();
+                .plan(JobResults.MODEL);
         return read(List.of());
     }
 

@@ -87,7 +87,7 @@ class TeacherPlanTest {
         out.begin(request);
         out.recordInputs(request);
         new Planner(new CommandConsole(command.getCommandSpec()), request, out, hardware, false, List.of(), () -> 0)
-                .plan();
+                .plan(JobResults.MODEL);
         return RecipeOptions.read(command.getCommandSpec(), out.recipe(), List.of(), null)
                 .training();
     }

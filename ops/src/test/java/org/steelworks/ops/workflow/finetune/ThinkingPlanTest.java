@@ -200,7 +200,7 @@ class ThinkingPlanTest {
         out.begin(request);
         out.recordInputs(request);
 
-        new Planner(console, request, out, cluster, false, List.of(), () -> 0).plan();
+        new Planner(console, request, out, cluster, false, List.of(), () -> 0).plan(JobResults.MODEL);
 
         assertThat(console.readRecipe(out.recipe(), List.of(), null)
                         .training()
