@@ -9,6 +9,7 @@ import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.core.spec.DistillSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunTraits;
 import org.steelworks.core.spec.TrainSpec;
 
@@ -124,9 +125,8 @@ public record RunSetup(
 
     /** Whether the run's steps depend on its record of replies. */
     public boolean recordsReplies() {
-        return objective != null
-                && objective.method() instanceof ObjectiveSpec.Grpo grpo
-                && grpo.feedback().recorded();
+        return RunKind.ofObjective(objective).hasRewards()
+                && objective.grpo().feedback().recorded();
     }
 
     /** The kernels that a worker must use, or AUTO if it chooses them. */
@@ -188,7 +188,7 @@ public record RunSetup(
 
     /** Returns the number of elements in one sample. */
     public int sampleLength() {
-        return objective == null ? sequenceLength + 1 : objective.sampleLength();
+        return RunKind.ofObjective(objective).isFineTuning() ? objective.sampleLength() : sequenceLength + 1;
     }
 
     /** Returns the micro-batches per validation. The last one is filled with repeated samples. */

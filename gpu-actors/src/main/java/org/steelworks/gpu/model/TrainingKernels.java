@@ -61,22 +61,23 @@ public final class TrainingKernels {
             kernels.add(KernelLibrary.CAPPED + "head_chunk");
         }
         RunKind kind = RunKind.ofObjective(objective);
-        if (kind.isFineTuning()) {
-            kernels.addAll(
-                    switch (kind) {
-                        case DPO -> List.of("apart_forward", "apart_backward", "head_seen", "head_weighted");
-                        // GRPO also uses the generation kernels for its rollouts
-                        case GRPO ->
-                            List.of(
-                                    "head_seen",
-                                    "head_weighted",
-                                    "copy_positions",
-                                    "head_logits",
-                                    "last_rows",
-                                    "layer_cached");
-                        default -> List.of("apart_forward", "apart_backward");
-                    });
-        }
+        kernels.addAll(
+                switch (kind) {
+                    case PRETRAIN -> List.of();
+                    case SFT -> List.of("apart_forward", "apart_backward");
+                    case DPO -> List.of("apart_forward", "apart_backward", "head_seen", "head_weighted");
+                    // GRPO also uses the generation kernels for its rollouts
+                    case GRPO ->
+                        List.of(
+                                "head_seen",
+                                "head_weighted",
+                                "copy_positions",
+                                "head_logits",
+                                "last_rows",
+                                "layer_cached");
+                    case PREPARE, EVAL, PIPELINE, VERIFY ->
+                        throw new IllegalArgumentException("kind " + kind.key() + " does not train");
+                });
         if (kind.imitatesAnswers() && arithmetic.skipsMaskedLogits(model)) {
             kernels.addAll(List.of("take_rows", "take_rows_backward"));
         }

@@ -3,6 +3,7 @@ package org.steelworks.gpu.objective;
 import java.util.List;
 import java.util.Optional;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.gpu.objective.GrpoLoss.Metric;
 
 /**
@@ -19,9 +20,8 @@ public final class MissingRewardRule {
      * @param sums the step's metric sums
      */
     public static Optional<String> failure(ObjectiveSpec objective, long step, List<Double> sums) {
-        if (objective == null
-                || !(objective.method() instanceof ObjectiveSpec.Grpo grpo)
-                || !grpo.feedback().hasEnvironment()
+        if (!RunKind.ofObjective(objective).hasRewards()
+                || !objective.grpo().feedback().hasEnvironment()
                 || sums.size() <= Metric.REWARDED.ordinal()
                 || sums.get(Metric.REWARDED.ordinal()) > 0) {
             return Optional.empty();

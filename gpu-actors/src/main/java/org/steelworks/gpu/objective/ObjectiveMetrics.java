@@ -45,34 +45,46 @@ public final class ObjectiveMetrics {
         if (run.hasTeacher()) {
             addDistillation(metrics, sums);
         }
-        if (kind.hasPairs()) {
-            double pairs = sums.get(DpoLoss.Metric.PAIRS.ordinal());
-            double chosen = sums.get(DpoLoss.Metric.REWARD_CHOSEN.ordinal()) / pairs;
-            double rejected = sums.get(DpoLoss.Metric.REWARD_REJECTED.ordinal()) / pairs;
-            metrics.put("reward_chosen", chosen);
-            metrics.put("reward_rejected", rejected);
-            metrics.put("reward_margin", chosen - rejected);
-            metrics.put("reward_accuracy", sums.get(DpoLoss.Metric.ORDERED.ordinal()) / pairs);
-            metrics.put("logp_chosen", sums.get(DpoLoss.Metric.LOGP_CHOSEN.ordinal()) / pairs);
-            metrics.put("logp_rejected", sums.get(DpoLoss.Metric.LOGP_REJECTED.ordinal()) / pairs);
-        }
-        if (kind.hasRewards()) {
-            double completionCount = sums.get(GrpoLoss.Metric.ANSWERS.ordinal());
-            double prompts = sums.get(GrpoLoss.Metric.PROMPTS.ordinal());
-            double tokens = sums.get(GrpoLoss.Metric.TOKENS.ordinal());
-            metrics.put("reward", sums.get(GrpoLoss.Metric.REWARD.ordinal()) / completionCount);
-            metrics.put("reward_std", sums.get(GrpoLoss.Metric.REWARD_STD.ordinal()) / prompts);
-            metrics.put("kl", sums.get(GrpoLoss.Metric.KL.ordinal()) / tokens);
-            metrics.put("entropy", sums.get(GrpoLoss.Metric.ENTROPY.ordinal()) / tokens);
-            metrics.put("clip_share", sums.get(GrpoLoss.Metric.CLIPPED.ordinal()) / tokens);
-            metrics.put("completion_tokens", tokens / completionCount);
-            metrics.put("right", sums.get(GrpoLoss.Metric.RIGHT.ordinal()) / completionCount);
-            metrics.put("wrong", sums.get(GrpoLoss.Metric.WRONG.ordinal()) / completionCount);
-            metrics.put("no_answer", sums.get(GrpoLoss.Metric.NO_ANSWER.ordinal()) / completionCount);
-            metrics.put("cut_off", sums.get(GrpoLoss.Metric.CUT_OFF.ordinal()) / completionCount);
-            metrics.put("equal_groups", sums.get(GrpoLoss.Metric.EQUAL_GROUPS.ordinal()) / prompts);
-            addFeedback(metrics, run, sums, completionCount);
-        }
+        metrics.putAll(
+                switch (kind) {
+                    case DPO -> ofDpo(sums);
+                    case GRPO -> ofGrpo(run, sums);
+                    case PRETRAIN, SFT, PREPARE, EVAL, PIPELINE, VERIFY -> Map.of();
+                });
+        return metrics;
+    }
+
+    private static Map<String, Double> ofDpo(List<Double> sums) {
+        Map<String, Double> metrics = new LinkedHashMap<>();
+        double pairs = sums.get(DpoLoss.Metric.PAIRS.ordinal());
+        double chosen = sums.get(DpoLoss.Metric.REWARD_CHOSEN.ordinal()) / pairs;
+        double rejected = sums.get(DpoLoss.Metric.REWARD_REJECTED.ordinal()) / pairs;
+        metrics.put("reward_chosen", chosen);
+        metrics.put("reward_rejected", rejected);
+        metrics.put("reward_margin", chosen - rejected);
+        metrics.put("reward_accuracy", sums.get(DpoLoss.Metric.ORDERED.ordinal()) / pairs);
+        metrics.put("logp_chosen", sums.get(DpoLoss.Metric.LOGP_CHOSEN.ordinal()) / pairs);
+        metrics.put("logp_rejected", sums.get(DpoLoss.Metric.LOGP_REJECTED.ordinal()) / pairs);
+        return metrics;
+    }
+
+    private static Map<String, Double> ofGrpo(RunTraits run, List<Double> sums) {
+        Map<String, Double> metrics = new LinkedHashMap<>();
+        double completionCount = sums.get(GrpoLoss.Metric.ANSWERS.ordinal());
+        double prompts = sums.get(GrpoLoss.Metric.PROMPTS.ordinal());
+        double tokens = sums.get(GrpoLoss.Metric.TOKENS.ordinal());
+        metrics.put("reward", sums.get(GrpoLoss.Metric.REWARD.ordinal()) / completionCount);
+        metrics.put("reward_std", sums.get(GrpoLoss.Metric.REWARD_STD.ordinal()) / prompts);
+        metrics.put("kl", sums.get(GrpoLoss.Metric.KL.ordinal()) / tokens);
+        metrics.put("entropy", sums.get(GrpoLoss.Metric.ENTROPY.ordinal()) / tokens);
+        metrics.put("clip_share", sums.get(GrpoLoss.Metric.CLIPPED.ordinal()) / tokens);
+        metrics.put("completion_tokens", tokens / completionCount);
+        metrics.put("right", sums.get(GrpoLoss.Metric.RIGHT.ordinal()) / completionCount);
+        metrics.put("wrong", sums.get(GrpoLoss.Metric.WRONG.ordinal()) / completionCount);
+        metrics.put("no_answer", sums.get(GrpoLoss.Metric.NO_ANSWER.ordinal()) / completionCount);
+        metrics.put("cut_off", sums.get(GrpoLoss.Metric.CUT_OFF.ordinal()) / completionCount);
+        metrics.put("equal_groups", sums.get(GrpoLoss.Metric.EQUAL_GROUPS.ordinal()) / prompts);
+        addFeedback(metrics, run, sums, completionCount);
         return metrics;
     }
 

@@ -52,7 +52,7 @@ public record PassShape(
         }
         // With precomputed reference log-probabilities, each pass has one pair. Assume no saving from its shared
         // prompt, which may be short.
-        int rows = !traits.kind().hasPairs() ? train.microBatch() : hasReference ? 2 * train.microBatch() : 2;
+        int rows = traits.precomputesReference() ? 2 : traits.sequencesPerSample() * train.microBatch();
         long sampledAnswers = traits.hasRollouts() ? rows : 0;
         return new PassShape(
                 rows,
@@ -62,7 +62,7 @@ public record PassShape(
                 false,
                 hasReference,
                 sampledAnswers,
-                objective != null);
+                traits.kind().isFineTuning());
     }
 
     /** The bytes of the reference model or LoRA's frozen base, as they are stored on the run's device. */

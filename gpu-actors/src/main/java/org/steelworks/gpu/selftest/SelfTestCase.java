@@ -21,6 +21,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ModuleRole;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RopeSpec;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 
 /** A self-test case: a small model and the code paths to run on it. */
@@ -80,12 +81,15 @@ public record SelfTestCase(
      */
     public static SelfTestCase ofRun(
             ModelSpec model, TrainSpec.Precision precision, ObjectiveSpec objective, int positions) {
-        Set<Pass> passes = objective == null
-                ? EnumSet.of(Pass.TEXT)
-                : switch (objective.kind()) {
+        RunKind kind = RunKind.ofObjective(objective);
+        Set<Pass> passes =
+                switch (kind) {
+                    case PRETRAIN -> EnumSet.of(Pass.TEXT);
+                    case SFT -> EnumSet.of(Pass.EXAMPLES);
                     case DPO -> EnumSet.of(Pass.WEIGHTED);
                     case GRPO -> EnumSet.of(Pass.WEIGHTED, Pass.GENERATION);
-                    default -> EnumSet.of(Pass.EXAMPLES);
+                    case PREPARE, EVAL, PIPELINE, VERIFY ->
+                        throw new IllegalArgumentException("kind " + kind.key() + " does not train");
                 };
         return new SelfTestCase(model.family(), ParameterTable.of(scaledDown(model, positions)), precision, passes);
     }

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Random;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.gpu.model.MicroBatch;
 
 /** The ways in which runs lay out their tokens. Each builds micro-batches of random tokens. Pure. */
@@ -25,7 +26,8 @@ public enum SelfTestRows {
 
     /** @param objective null for pretraining */
     static SelfTestRows of(ObjectiveSpec objective) {
-        return objective == null ? TEXT : objective.kind().hasCrossEntropyLoss() ? EXAMPLES : ANSWERS;
+        RunKind kind = RunKind.ofObjective(objective);
+        return !kind.isFineTuning() ? TEXT : kind.hasCrossEntropyLoss() ? EXAMPLES : ANSWERS;
     }
 
     int ignoreIndex() {

@@ -4,8 +4,8 @@ import static org.steelworks.core.recipe.RecipeKey.DefaultValue.builtIn;
 import static org.steelworks.core.recipe.RecipeKey.DefaultValue.mandatory;
 import static org.steelworks.core.recipe.RecipeKeys.COUNT;
 import static org.steelworks.core.recipe.RecipeKeys.FINE_TUNING;
+import static org.steelworks.core.recipe.RecipeKeys.READS_ANSWERS;
 import static org.steelworks.core.recipe.RecipeKeys.SFT;
-import static org.steelworks.core.recipe.RecipeKeys.SFT_OR_DPO;
 import static org.steelworks.core.recipe.RecipeKeys.key;
 
 import java.util.Arrays;
@@ -76,7 +76,7 @@ final class ExampleKeys {
                 "data.sequence_length",
                 COUNT,
                 builtIn(768L),
-                SFT_OR_DPO,
+                READS_ANSWERS,
                 "Maximum sequence length of an example, in tokens.");
         key(
                 "data.too_long",
@@ -84,7 +84,7 @@ final class ExampleKeys {
                         .map(OverlengthPolicy::key)
                         .toList()),
                 builtIn("drop"),
-                SFT_OR_DPO,
+                READS_ANSWERS,
                 "An example longer than data.sequence_length is dropped, truncated with its turn markers kept (cut), "
                         + "or truncated exactly as LLaMA-Factory does.");
         key(

@@ -50,7 +50,7 @@ final class FineTuningKeys {
                             + " mixes all tokens of a row, so an example would see its neighbours",
                     "Use packing: none");
         }
-        if (kind.hasPairs() && !(boolean) values.get("dpo.keep_reference") && values.text("dpo.reference") != null) {
+        if (kind.hasPairs() && values.text("dpo.reference") != null && !(boolean) values.get("dpo.keep_reference")) {
             values.addContradiction(
                     "dpo.keep_reference",
                     "dpo.reference names another model, but workers on other machines receive only the run's "

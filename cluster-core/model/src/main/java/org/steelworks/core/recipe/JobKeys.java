@@ -19,7 +19,6 @@ import static org.steelworks.core.recipe.RecipeKeys.VERIFY;
 import static org.steelworks.core.recipe.RecipeKeys.choice;
 import static org.steelworks.core.recipe.RecipeKeys.key;
 
-import java.util.EnumSet;
 import java.util.List;
 import org.steelworks.core.recipe.type.ListTypes;
 import org.steelworks.core.recipe.type.PathTypes;
@@ -199,7 +198,7 @@ final class JobKeys {
                 "cluster.device_model",
                 new ScalarTypes.TextOrNull(),
                 builtIn(null),
-                EnumSet.of(RunKind.PRETRAIN, RunKind.SFT, RunKind.DPO, RunKind.GRPO, RunKind.EVAL),
+                RecipeKeys.kinds(kind -> kind.trains() || kind == RunKind.EVAL),
                 "The workers' GPU model, or their CPU model in a job on CPUs: its full name, or words of it such as H100."
                         + " null: the model on which the job can start soonest.");
         key(

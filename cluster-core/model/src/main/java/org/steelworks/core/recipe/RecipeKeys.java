@@ -8,6 +8,7 @@ import java.util.EnumSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.recipe.RecipeKey.DefaultValue;
 import org.steelworks.core.recipe.type.ListTypes;
@@ -24,14 +25,14 @@ import org.steelworks.core.spec.RunKind;
  */
 final class RecipeKeys {
     static final Set<RunKind> PRETRAINING = EnumSet.of(RunKind.PRETRAIN);
-    static final Set<RunKind> FINE_TUNING = EnumSet.of(RunKind.SFT, RunKind.DPO, RunKind.GRPO);
-    static final Set<RunKind> TRAINING = EnumSet.of(RunKind.PRETRAIN, RunKind.SFT, RunKind.DPO, RunKind.GRPO);
+    static final Set<RunKind> FINE_TUNING = kinds(RunKind::isFineTuning);
+    static final Set<RunKind> TRAINING = kinds(RunKind::trains);
     static final Set<RunKind> SFT = EnumSet.of(RunKind.SFT);
     static final Set<RunKind> DPO = EnumSet.of(RunKind.DPO);
     static final Set<RunKind> GRPO = EnumSet.of(RunKind.GRPO);
-    static final Set<RunKind> SFT_OR_DPO = EnumSet.of(RunKind.SFT, RunKind.DPO);
+    static final Set<RunKind> READS_ANSWERS = kinds(RunKind::readsAnswers);
     /** The run kinds whose loss is token cross-entropy. */
-    static final Set<RunKind> CROSS_ENTROPY = EnumSet.of(RunKind.PRETRAIN, RunKind.SFT);
+    static final Set<RunKind> CROSS_ENTROPY = kinds(RunKind::hasCrossEntropyLoss);
 
     static final Set<RunKind> PREPARE = EnumSet.of(RunKind.PREPARE);
     static final Set<RunKind> EVAL = EnumSet.of(RunKind.EVAL);
@@ -132,6 +133,13 @@ final class RecipeKeys {
     }
 
     private RecipeKeys() {}
+
+    /** Selects kinds by a question, so that a new kind gets the keys that its answers imply. */
+    static Set<RunKind> kinds(Predicate<RunKind> question) {
+        Set<RunKind> kinds = EnumSet.allOf(RunKind.class);
+        kinds.removeIf(question.negate());
+        return kinds;
+    }
 
     static void key(String path, ValueType type, DefaultValue fallback, Set<RunKind> kinds, String description) {
         KEYS.add(new RecipeKey(path, type, fallback, kinds, description));

@@ -3,6 +3,7 @@ package org.steelworks.core.spec;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /**
  * The objective of a fine-tuning run.
@@ -161,13 +162,23 @@ public record ObjectiveSpec(int sampleLength, Method method) {
         return method.match(sft -> 1, dpo -> 2, Grpo::completions);
     }
 
+    /** Returns the reference model that the recipe names, or an empty string if it names none. */
+    public String namedReference() {
+        return method.match(sft -> "", Dpo::reference, grpo -> "");
+    }
+
     /** Returns a copy whose reward command is confined, for a job submitted without the admin role. */
     ObjectiveSpec asConfined() {
-        return method instanceof Grpo grpo ? new ObjectiveSpec(sampleLength, grpo.withConfined(true)) : this;
+        return mapGrpo(grpo -> grpo.withConfined(true));
     }
 
     ObjectiveSpec withExtraEosTokenIds(List<Integer> eosTokenIds) {
-        return method instanceof Grpo grpo ? new ObjectiveSpec(sampleLength, grpo.withListedEnds(eosTokenIds)) : this;
+        return mapGrpo(grpo -> grpo.withListedEnds(eosTokenIds));
+    }
+
+    /** Returns a copy with changed settings of GRPO. Any other objective stays as it is. */
+    public ObjectiveSpec mapGrpo(UnaryOperator<Grpo> change) {
+        return method.match(sft -> this, dpo -> this, grpo -> new ObjectiveSpec(sampleLength, change.apply(grpo)));
     }
 
     public ObjectiveSpec withSampleLength(int length) {

@@ -4,7 +4,8 @@ import java.util.Optional;
 
 /**
  * The {@code kind} of a recipe and its job. Code that depends on the kind must use these methods or an exhaustive
- * {@code switch}. {@link RunTraits} answers the questions that also depend on a run's settings.
+ * {@code switch} expression, so that the compiler reports it when a kind is added. {@link RunTraits} answers the
+ * questions that also depend on a run's settings.
  */
 public enum RunKind implements Keyed {
     PREPARE(false, "unit"),
@@ -53,12 +54,18 @@ public enum RunKind implements Keyed {
 
     /** Returns whether the job fine-tunes an existing model on examples, pairs or prompts. */
     public boolean isFineTuning() {
-        return this == SFT || this == DPO || this == GRPO;
+        return switch (this) {
+            case SFT, DPO, GRPO -> true;
+            case PREPARE, PRETRAIN, EVAL, PIPELINE, VERIFY -> false;
+        };
     }
 
     /** Returns whether the loss is a mean over given target tokens, so that each row counts on its own. */
     public boolean hasCrossEntropyLoss() {
-        return this == PRETRAIN || this == SFT;
+        return switch (this) {
+            case PRETRAIN, SFT -> true;
+            case PREPARE, DPO, GRPO, EVAL, PIPELINE, VERIFY -> false;
+        };
     }
 
     /** Returns whether the job fine-tunes a model to repeat the answers of its examples. */
@@ -73,7 +80,10 @@ public enum RunKind implements Keyed {
 
     /** Returns whether a sample is a chosen and a rejected answer to one prompt. */
     public boolean hasPairs() {
-        return this == DPO;
+        return switch (this) {
+            case DPO -> true;
+            case PREPARE, PRETRAIN, SFT, GRPO, EVAL, PIPELINE, VERIFY -> false;
+        };
     }
 
     /**
@@ -81,12 +91,18 @@ public enum RunKind implements Keyed {
      * generates tokens, ask {@link RunTraits#hasRollouts}.
      */
     public boolean hasRewards() {
-        return this == GRPO;
+        return switch (this) {
+            case GRPO -> true;
+            case PREPARE, PRETRAIN, SFT, DPO, EVAL, PIPELINE, VERIFY -> false;
+        };
     }
 
     /** Returns whether a sample is a prompt without an answer. Prompts and answers then have separate length limits. */
     public boolean readsPromptsOnly() {
-        return this == GRPO;
+        return switch (this) {
+            case GRPO -> true;
+            case PREPARE, PRETRAIN, SFT, DPO, EVAL, PIPELINE, VERIFY -> false;
+        };
     }
 
     /** Returns whether a sample holds rows with answers, whose tokens are marked as targets. */

@@ -68,11 +68,16 @@ public sealed interface RunSpec {
 
         @Override
         public RunKind kind() {
-            return traits().kind();
+            return RunKind.ofObjective(objective);
         }
 
         public RunTraits traits() {
             return RunTraits.of(objective, train);
+        }
+
+        /** The number of values in a sample. Fine-tuning samples hold markers in addition to token ids. */
+        public int sampleLength() {
+            return kind().isFineTuning() ? objective.sampleLength() : data.blockLength();
         }
 
         public boolean hasValidationData() {
@@ -140,7 +145,7 @@ public sealed interface RunSpec {
          * admin role.
          */
         public Training asConfined() {
-            return objective == null ? this : with(model, data, train, examples, objective.asConfined());
+            return kind().isFineTuning() ? with(model, data, train, examples, objective.asConfined()) : this;
         }
 
         /** Returns a copy with {@link ObjectiveSpec.Grpo#listedEnds}. */

@@ -73,10 +73,10 @@ public record RunTraits(
 
     /** @param objective null for pretraining */
     static RunTraits withoutTeacher(ObjectiveSpec objective) {
-        if (objective == null) {
-            return new RunTraits(RunKind.PRETRAIN, 1, 0, false, false, List.of());
+        RunKind kind = RunKind.ofObjective(objective);
+        if (!kind.isFineTuning()) {
+            return new RunTraits(kind, 1, 0, false, false, List.of());
         }
-        RunKind kind = objective.kind();
         int sequences = objective.sequencesPerSample();
         return objective
                 .method()

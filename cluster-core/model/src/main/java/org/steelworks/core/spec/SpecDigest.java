@@ -64,14 +64,16 @@ public final class SpecDigest {
 
     /** Returns the text that {@link #of} hashes. */
     public static String canonicalJson(RunSpec spec, Map<String, String> digestByPath) {
-        if (spec instanceof RunSpec.Training run) {
-            return canonicalJson(run, ChangeableValues.of(run), digestByPath);
-        }
         ObjectNode root = JSON.objectNode().put("kind", spec.kind().key());
-        if (spec instanceof RunSpec.Prepare job) {
-            root.set("prepare", prepare(job.settings(), digestByPath));
-        }
-        return CanonicalJson.write(root);
+        return switch (spec.kind()) {
+            case PRETRAIN, SFT, DPO, GRPO -> {
+                RunSpec.Training run = (RunSpec.Training) spec;
+                yield canonicalJson(run, ChangeableValues.of(run), digestByPath);
+            }
+            case PREPARE ->
+                CanonicalJson.write(root.set("prepare", prepare(((RunSpec.Prepare) spec).settings(), digestByPath)));
+            case EVAL, PIPELINE, VERIFY -> CanonicalJson.write(root);
+        };
     }
 
     private static String canonicalJson(
@@ -81,7 +83,7 @@ public final class SpecDigest {
         root.set("data", data(run.data(), digestByPath));
         root.set("train", train(run.train(), initial));
         run.train().distill().ifPresent(distill -> root.set("distill", distill(run, distill, digestByPath)));
-        if (run.objective() != null) {
+        if (run.kind().isFineTuning()) {
             root.set("objective", objective(run.objective(), initial));
         }
         return CanonicalJson.write(root);
@@ -337,35 +339,40 @@ public final class SpecDigest {
     private static ObjectNode objective(ObjectiveSpec o, ChangeableValues initial) {
         ObjectNode out = JSON.objectNode();
         out.put("sample_length", o.sampleLength());
-        if (o.method() instanceof ObjectiveSpec.Dpo settings) {
-            ObjectNode dpo = out.putObject("dpo");
-            dpo.put("beta", exactDecimal(settings.beta()));
-            dpo.put("label_smoothing", exactDecimal(settings.labelSmoothing()));
-            dpo.put("length_normalized", settings.lengthNormalized());
-            dpo.put("sft_weight", exactDecimal(settings.sftWeight()));
-            dpo.put("keep_reference", settings.keepReference());
+        return o.method()
+                .match(sft -> out, dpo -> out.set("dpo", dpo(dpo)), grpo -> out.set("grpo", grpo(grpo, initial)));
+    }
+
+    private static ObjectNode dpo(ObjectiveSpec.Dpo settings) {
+        ObjectNode dpo = JSON.objectNode();
+        dpo.put("beta", exactDecimal(settings.beta()));
+        dpo.put("label_smoothing", exactDecimal(settings.labelSmoothing()));
+        dpo.put("length_normalized", settings.lengthNormalized());
+        dpo.put("sft_weight", exactDecimal(settings.sftWeight()));
+        dpo.put("keep_reference", settings.keepReference());
+        return dpo;
+    }
+
+    private static ObjectNode grpo(ObjectiveSpec.Grpo settings, ChangeableValues initial) {
+        ObjectNode grpo = JSON.objectNode();
+        grpo.put("completions", settings.completions());
+        grpo.put("prompt_tokens", settings.promptTokens());
+        grpo.put("new_tokens", settings.newTokens());
+        grpo.put("temperature", exactDecimal(settings.temperature()));
+        grpo.put("top_p", exactDecimal(settings.topP()));
+        grpo.put("clip", exactDecimal(settings.clip()));
+        grpo.put("kl", exactDecimal(settings.kl()));
+        grpo.put("entropy", exactDecimal(settings.entropy()));
+        grpo.put("scaled", settings.scaled());
+        grpo.put("mean", settings.mean().key());
+        grpo.put("reward", settings.reward());
+        initial.rewardCommand().forEach(grpo.putArray("command")::add);
+        grpo.put("sees_all", settings.seesAll());
+        if (!settings.listedEnds().isEmpty()) {
+            settings.listedEnds().forEach(grpo.putArray("listed_ends")::add);
         }
-        if (o.method() instanceof ObjectiveSpec.Grpo settings) {
-            ObjectNode grpo = out.putObject("grpo");
-            grpo.put("completions", settings.completions());
-            grpo.put("prompt_tokens", settings.promptTokens());
-            grpo.put("new_tokens", settings.newTokens());
-            grpo.put("temperature", exactDecimal(settings.temperature()));
-            grpo.put("top_p", exactDecimal(settings.topP()));
-            grpo.put("clip", exactDecimal(settings.clip()));
-            grpo.put("kl", exactDecimal(settings.kl()));
-            grpo.put("entropy", exactDecimal(settings.entropy()));
-            grpo.put("scaled", settings.scaled());
-            grpo.put("mean", settings.mean().key());
-            grpo.put("reward", settings.reward());
-            initial.rewardCommand().forEach(grpo.putArray("command")::add);
-            grpo.put("sees_all", settings.seesAll());
-            if (!settings.listedEnds().isEmpty()) {
-                settings.listedEnds().forEach(grpo.putArray("listed_ends")::add);
-            }
-            addFeedback(settings.feedback(), grpo);
-        }
-        return out;
+        addFeedback(settings.feedback(), grpo);
+        return grpo;
     }
 
     /** Omits defaults, so that stored runs keep their digest, and the URL and the copies, which a resume may change. */

@@ -218,9 +218,11 @@ public final class ExampleRows {
         SetDestination destination = SetDestination.of(out, name, source.weight(), request.tokenizer(), tokenizer);
         RowSink sink =
                 switch (request.objective().kind()) {
+                    case SFT -> new ConversationSink(destination, request.sequenceLength(), request.examples());
                     case DPO -> new PairSink(destination, request.sequenceLength(), referenceScorer);
                     case GRPO -> new PromptSink(destination);
-                    default -> new ConversationSink(destination, request.sequenceLength(), request.examples());
+                    case PRETRAIN, PREPARE, EVAL, PIPELINE, VERIFY ->
+                        throw new IllegalStateException("only fine-tuning has examples");
                 };
         parts.add(new Part(source, role, sink));
         return sink;

@@ -111,9 +111,9 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
                 workers,
                 replicas,
                 train.leaves(),
-                run.objective() == null
-                        ? null
-                        : new PlanReport.Rows(rows, sequenceLength, workload.length(), workload.maxLength()),
+                run.kind().isFineTuning()
+                        ? new PlanReport.Rows(rows, sequenceLength, workload.length(), workload.maxLength())
+                        : null,
                 train.steps(),
                 rows * sequenceLength,
                 tokens,

@@ -266,7 +266,7 @@ public final class Dashboard {
         return switch (RunKind.ofJob(job.kind())) {
             case EVAL -> RunPage.renderEvaluation(language, job, snapshot, events, scores(job), request);
             case VERIFY -> RunPage.renderVerification(language, job, snapshot, events, verdicts(job), request);
-            default ->
+            case PREPARE, PRETRAIN, SFT, DPO, GRPO, PIPELINE ->
                 RunPage.render(
                         language,
                         job,

@@ -54,25 +54,27 @@ public final class RecipeFiles {
      */
     static List<Missing> missing(Recipe recipe, UnaryOperator<Path> toLocalPath) {
         RecipeFiles files = new RecipeFiles(recipe, toLocalPath);
-        switch (recipe.spec().kind()) {
-            case PRETRAIN, SFT, DPO, GRPO -> files.checkTraining(recipe.training());
-            case PREPARE -> files.checkPreprocessing(recipe.prepare());
-            case EVAL -> {
-                files.checkModel("eval.model", recipe.evaluation().model());
-                files.checkExists("eval.tokenizer", recipe.evaluation().tokenizer());
-                files.checkExists("eval.data", recipe.evaluation().data());
-            }
-            case VERIFY -> {
-                files.checkExists("verify.run", recipe.verification().run());
-                files.checkExists("verify.checkpoints", recipe.verification().checkpoints());
-            }
-            case PIPELINE -> {
-                for (int stage = 0; stage < recipe.stages().size(); stage++) {
-                    files.stage(stage + 1, missing(recipe.stages().get(stage), toLocalPath));
-                }
-            }
-        }
+        Runnable check =
+                switch (recipe.spec().kind()) {
+                    case PRETRAIN, SFT, DPO, GRPO -> () -> files.checkTraining(recipe.training());
+                    case PREPARE -> () -> files.checkPreprocessing(recipe.prepare());
+                    case EVAL -> files::checkEvaluation;
+                    case VERIFY -> files::checkVerification;
+                    case PIPELINE -> files::checkStages;
+                };
+        check.run();
         return List.copyOf(files.missing);
+    }
+
+    private void checkEvaluation() {
+        checkModel("eval.model", recipe.evaluation().model());
+        checkExists("eval.tokenizer", recipe.evaluation().tokenizer());
+        checkExists("eval.data", recipe.evaluation().data());
+    }
+
+    private void checkVerification() {
+        checkExists("verify.run", recipe.verification().run());
+        checkExists("verify.checkpoints", recipe.verification().checkpoints());
     }
 
     private void checkTraining(RunSpec.Training run) {
@@ -89,9 +91,11 @@ public final class RecipeFiles {
         }
     }
 
-    private void stage(int number, List<Missing> stageFiles) {
-        for (Missing entry : stageFiles) {
-            missing.add(new Missing(entry.problem().inStage(number), entry.readByDataNodes()));
+    private void checkStages() {
+        for (int stage = 0; stage < recipe.stages().size(); stage++) {
+            for (Missing entry : missing(recipe.stages().get(stage), toLocalPath)) {
+                missing.add(new Missing(entry.problem().inStage(stage + 1), entry.readByDataNodes()));
+            }
         }
     }
 

@@ -97,18 +97,27 @@ final class JobFiles {
                         "Try again later, or use steel download --wait to wait until the job ends");
     }
 
+    /** Adds the results in a job's folder to the archive. */
+    private interface Results {
+        void add(String archiveDir, JobFolder folder) throws IOException;
+    }
+
     private void add(RunKind kind, String archiveDir, JobFolder folder) throws IOException {
-        switch (kind) {
-            case PRETRAIN, SFT, DPO, GRPO -> models.addTo(contents, archiveDir, folder, kind);
-            case PREPARE -> addDocuments(archiveDir, folder);
-            case EVAL -> addScores(archiveDir, folder);
-            case VERIFY -> {
-                Path verdicts = folder.resolve("verification.json");
-                if (Files.exists(verdicts)) {
-                    addFile(archiveDir, folder.root(), verdicts);
-                }
-            }
-            case PIPELINE -> addStages(archiveDir, folder);
+        Results results =
+                switch (kind) {
+                    case PRETRAIN, SFT, DPO, GRPO -> (dir, run) -> models.addTo(contents, dir, run, kind);
+                    case PREPARE -> this::addDocuments;
+                    case EVAL -> this::addScores;
+                    case VERIFY -> this::addVerdicts;
+                    case PIPELINE -> this::addStages;
+                };
+        results.add(archiveDir, folder);
+    }
+
+    private void addVerdicts(String archiveDir, JobFolder folder) throws IOException {
+        Path verdicts = folder.resolve("verification.json");
+        if (Files.exists(verdicts)) {
+            addFile(archiveDir, folder.root(), verdicts);
         }
     }
 

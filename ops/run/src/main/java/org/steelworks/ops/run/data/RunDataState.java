@@ -87,13 +87,15 @@ public final class RunDataState {
                 List.of(),
                 stored == null ? List.of() : stored.first(),
                 file.toString(),
-                sampleLength(spec) - 1,
+                spec.sampleLength() - 1,
                 spec.train().ignoreIndex(),
                 false,
                 spec.data().order(),
                 spec.train().seed(),
                 plan(spec),
-                spec.objective() == null ? spec.model().spec().vocabSize() : BlockSource.NO_ID_LIMIT,
+                spec.kind().isFineTuning()
+                        ? BlockSource.NO_ID_LIMIT
+                        : spec.model().spec().vocabSize(),
                 validation(spec));
         if (stored != null) {
             for (Addition addition : stored.additions()) {
@@ -109,13 +111,6 @@ public final class RunDataState {
                 .map(set ->
                         new DataSpec.ShardSource(S3Cache.fromEnvironment().toPortableName(set.path()), set.weight()))
                 .toList();
-    }
-
-    /** The number of values in a sample. Fine-tuning samples hold markers in addition to token ids. */
-    private static int sampleLength(RunSpec.Training spec) {
-        return spec.objective() == null
-                ? spec.data().blockLength()
-                : spec.objective().sampleLength();
     }
 
     private static FeedPlan plan(RunSpec.Training spec) {
@@ -209,7 +204,7 @@ public final class RunDataState {
     public long sampleBytes() {
         long blocks = ledger().blocks()
                 + (listing.validation() == null ? 0 : listing.validation().blocks());
-        return blocks * sampleLength(spec) * Integer.BYTES;
+        return blocks * spec.sampleLength() * Integer.BYTES;
     }
 
     /** Returns the number of samples per validation pass, or 0 if validation is disabled. */

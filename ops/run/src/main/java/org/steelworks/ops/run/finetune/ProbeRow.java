@@ -43,10 +43,7 @@ final class ProbeRow {
                 .get(0)
                 .path()));
         if (shard.isPresent()) {
-            int[] sample = new int
-                    [run.objective() == null
-                            ? data.blockLength()
-                            : run.objective().sampleLength()];
+            int[] sample = new int[run.sampleLength()];
             try (ShardFile file = ShardFile.open(shard.get(), sample.length)) {
                 for (long block = 0; block < Math.min(file.blocks(), capacity) && !row.full; block++) {
                     file.read(block, sample, 0);

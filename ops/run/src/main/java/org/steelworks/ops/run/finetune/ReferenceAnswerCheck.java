@@ -62,7 +62,7 @@ public record ReferenceAnswerCheck(String name, RewardRule rule) implements Answ
 
     /** Returns the check for a run's reward. Rows for a user's reward program are not checked. */
     static AnswerKeyRule of(ObjectiveSpec objective) {
-        return objective.method() instanceof ObjectiveSpec.Grpo grpo ? of(grpo) : AnswerKeyRule.NONE;
+        return objective.kind().hasRewards() ? of(objective.grpo()) : AnswerKeyRule.NONE;
     }
 
     static AnswerKeyRule of(ObjectiveSpec.Grpo grpo) {

@@ -72,8 +72,7 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
                     .findFirst();
             Arithmetic ofRun = stored.map(Arithmetic::of).orElse(newest.forNewRun(run));
             ModelSpec model = run.model().spec();
-            boolean nf4 =
-                    model.hasNf4Base() && run.objective().dpo().reference().isEmpty();
+            boolean nf4 = model.hasNf4Base() && run.objective().namedReference().isEmpty();
             // The scorer of an earlier run takes the stock kernels by itself if the reference always needs the general
             // block. The recipe's value then decides only how NF4 is expanded.
             boolean forcesStock = !ofRun.batchesSpans()

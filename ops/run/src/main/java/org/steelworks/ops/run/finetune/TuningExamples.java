@@ -50,10 +50,7 @@ public final class TuningExamples {
     }
 
     private static ObjectiveSpec unlimited(ObjectiveSpec objective) {
-        if (!(objective.method() instanceof ObjectiveSpec.Grpo grpo)) {
-            return objective;
-        }
-        ObjectiveSpec.Grpo unlimitedGrpo = new ObjectiveSpec.Grpo(
+        return objective.mapGrpo(grpo -> new ObjectiveSpec.Grpo(
                 grpo.completions(),
                 UNLIMITED,
                 1,
@@ -67,7 +64,6 @@ public final class TuningExamples {
                 grpo.reward(),
                 grpo.command(),
                 false,
-                false);
-        return new ObjectiveSpec(objective.sampleLength(), unlimitedGrpo);
+                false));
     }
 }

@@ -292,9 +292,7 @@ public final class TuningRun {
     /** The folder of {@code dpo.reference}, if the recipe names one. */
     private static Optional<Path> referenceModel(RunSpec.Training spec, Path dir) {
         return Optional.of(
-                        spec.traits().precomputesReference()
-                                ? spec.objective().dpo().reference()
-                                : "")
+                        spec.traits().precomputesReference() ? spec.objective().namedReference() : "")
                 .filter(reference -> !reference.isEmpty())
                 .map(Path::of)
                 .map(reference -> StepName.of(reference).isPresent() ? dir.resolve(REFERENCE_STEP) : reference);

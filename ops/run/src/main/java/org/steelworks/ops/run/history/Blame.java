@@ -50,7 +50,7 @@ public record Blame(long step, List<ScoredSample> samples, List<Long> skip) {
                 // NaN is the largest value in this order
                 samples.sort(Comparator.comparingDouble(ScoredSample::loss).reversed());
                 Set<Long> blocks = outlierBlocks(
-                        state, stepSamples.finder(), samples, run.spec().objective() == null);
+                        state, stepSamples.finder(), samples, !run.spec().kind().isFineTuning());
                 if (recorded) {
                     replay.requireMatch(state, state.next());
                 }

@@ -113,7 +113,7 @@ public final class RunOrigin {
             ModelTrust.inheritFromTeacher(spec.teacherPath().get(), dir);
         }
         if (spec.kind().hasPairs() && !TuningRun.isPrepared(dir)) {
-            writeStep(spec.objective().dpo().reference(), dir.resolve(TuningRun.REFERENCE_STEP), confined, listener);
+            writeStep(spec.objective().namedReference(), dir.resolve(TuningRun.REFERENCE_STEP), confined, listener);
         }
     }
 

@@ -56,9 +56,7 @@ public final class StepSamples implements AutoCloseable {
                         record,
                         ledger,
                         SampleOrder.of(spec.data().order(), spec.train().seed(), ledger),
-                        spec.objective() == null
-                                ? spec.data().blockLength()
-                                : spec.objective().sampleLength(),
+                        spec.sampleLength(),
                         roots)
                 .withFetcher(this::fetch);
         if (RunTokenizer.candidateFolders(run.dir()).isEmpty()

@@ -306,9 +306,11 @@ public final class SettingsRule {
         }
         LearningRateLimits rates =
                 switch (kind) {
+                    case SFT -> lora ? LORA_SFT : SFT;
                     case DPO -> lora ? LORA_DPO : DPO;
                     case GRPO -> lora ? (hasEnvironment ? LORA_EPISODES : LORA_GRPO) : GRPO;
-                    default -> lora ? LORA_SFT : SFT;
+                    case PRETRAIN, PREPARE, EVAL, PIPELINE, VERIFY ->
+                        throw new IllegalArgumentException("kind " + kind.key() + " does not fine-tune");
                 };
         boolean isToy = parameters < TOY_PARAMETERS;
         if (lr <= (isToy ? rates.toyMax() : rates.max())) {

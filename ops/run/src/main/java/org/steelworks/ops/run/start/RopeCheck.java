@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.steelworks.core.recipe.ModelConfigReader;
-import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunSpec;
 
 /** Keeps a new run from beginning with a {@code config.json} whose RoPE keys conflict. Blocks on disk I/O. */
@@ -19,8 +18,8 @@ public final class RopeCheck {
     public static void require(RunSpec.Training run) throws IOException {
         List<String> models = new ArrayList<>(run.teacherPath().stream().toList());
         models.add(Objects.toString(run.model().config(), ""));
-        if (run.objective() != null && run.objective().method() instanceof ObjectiveSpec.Dpo dpo) {
-            models.add(dpo.reference());
+        if (run.kind().isFineTuning()) {
+            models.add(run.objective().namedReference());
         }
         for (String model : models) {
             if (!model.isEmpty()) {
