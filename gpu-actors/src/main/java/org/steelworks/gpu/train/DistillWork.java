@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.RewardFunction.Answer;
 import org.steelworks.core.spec.DistillSpec;
@@ -80,13 +81,39 @@ record DistillWork(
         return new MicroBatchLoss(loss.value(sum, count), sum, targets, metrics(loss, sums, targets, passes.answers));
     }
 
+    /**
+     * Returns the cross-entropy of the given answers, and the divergence for bare prompts. An unweighted validation scores
+     * bare prompts only in a batch without any answer.
+     */
+    @Override
+    public ValidationLosses.Batch validate(ValidationBatch batch, DeviceVectors weights, BooleanSupplier cancelled) {
+        int[] samples = batch.samples();
+        boolean hasExamples = setup.traits().kind().isFineTuning();
+        if (hasExamples && hasOnlyPrompts(samples)) {
+            return batch.perTarget(greedyDivergence(samples, weights, cancelled));
+        }
+        MicroBatchLoss answers = new CrossEntropy(decoder, setup).mean(batch, weights, cancelled);
+        if (!hasExamples || !batch.weighted() || !hasBarePrompts(samples)) {
+            return batch.perTarget(answers);
+        }
+        MicroBatchLoss prompts = greedyDivergence(samples, weights, cancelled);
+        double sum = answers.sum() + prompts.sum();
+        long targets = answers.targetCount() + prompts.targetCount();
+        return batch.perTarget(new MicroBatchLoss(sum / targets, sum, targets));
+    }
+
+    @Override
+    public float[] tokenLosses(int[] sample, DeviceVectors weights) {
+        return new CrossEntropy(decoder, setup).ofEachToken(sample, 1, weights);
+    }
+
     /** Whether a validation's micro-batch has only bare prompts, and therefore no cross-entropy. */
-    boolean hasOnlyPrompts(int[] samples) {
+    private boolean hasOnlyPrompts(int[] samples) {
         return spec().samplesAnswers() && examples(samples).stream().noneMatch(MarkedExample::hasAnswer);
     }
 
     /** Whether a validation's micro-batch has a bare prompt, which the student answers. */
-    boolean hasBarePrompts(int[] samples) {
+    private boolean hasBarePrompts(int[] samples) {
         return spec().samplesAnswers() && !examples(samples).stream().allMatch(MarkedExample::hasAnswer);
     }
 

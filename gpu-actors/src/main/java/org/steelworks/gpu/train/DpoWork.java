@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.steelworks.core.example.PairSample;
+import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.GradientTarget;
@@ -45,6 +46,17 @@ record DpoWork(SteelDecoder decoder, RunSetup setup, Supplier<DeviceVectors> ref
             total = total == null ? passLoss : total.plus(passLoss);
         }
         return total;
+    }
+
+    @Override
+    public ValidationLosses.Batch validate(ValidationBatch batch, DeviceVectors weights, BooleanSupplier cancelled) {
+        return batch.perSample(loss(batch.samples(), weights, cancelled));
+    }
+
+    @Override
+    public float[] tokenLosses(int[] sample, DeviceVectors weights) {
+        return Arrays.copyOf(
+                new CrossEntropy(decoder, setup).ofEachToken(PairSample.rows(sample, 1), 2, weights), sample.length);
     }
 
     /** Computes the mean loss of one micro-batch without gradients. */

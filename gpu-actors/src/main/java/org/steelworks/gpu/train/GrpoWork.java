@@ -4,9 +4,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.example.PromptSample;
+import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.AnswerDigest;
 import org.steelworks.core.reward.AnsweredPrompt;
@@ -58,14 +62,19 @@ record GrpoWork(
         return loss;
     }
 
-    /**
-     * Returns the work for one sample of a micro-batch. It plays the whole micro-batch, because the record has no
-     * smaller unit.
-     */
-    LeafWork within(long[] sampleIndices, int[] samples) {
+    /** With recorded replies, the pass plays the whole micro-batch, because the record has no smaller unit. */
+    @Override
+    public GradientPass within(long[] sampleIndices, LongFunction<int[]> samples) {
+        if (!setup.recordsReplies()) {
+            return this;
+        }
+        int[] microBatch = LongStream.of(sampleIndices)
+                .mapToObj(samples)
+                .flatMapToInt(IntStream::of)
+                .toArray();
         return (one, sample, weights, target, sectionListener, cancelled) -> trainOn(
                 one,
-                List.of(source.sample(sampleIndices, samples, weights, sectionListener, cancelled)
+                List.of(source.sample(sampleIndices, microBatch, weights, sectionListener, cancelled)
                         .get(Arrays.binarySearch(sampleIndices, one[0]))),
                 weights,
                 target,
@@ -105,14 +114,27 @@ record GrpoWork(
         return Optional.of(new GrpoWork(decoder, setup, source.forAudits(), referenceWeights, AnswerListener.NONE));
     }
 
-    /** Returns the mean reward of a validation batch. See {@link EpisodeSource#greedy}. */
-    double reward(long step, int batch, int[] samples, DeviceVectors weights, BooleanSupplier cancelFlag) {
-        List<Episode> episodes = source.greedy(step, batch, samples, weights, DeviceProgress.countingPolls(cancelFlag));
+    @Override
+    public Optional<EpisodeSource> episodes() {
+        return Optional.of(source);
+    }
+
+    /** A sample is only a prompt, so it has no targets. */
+    @Override
+    public float[] tokenLosses(int[] sample, DeviceVectors weights) {
+        return new float[sample.length];
+    }
+
+    /** Returns the mean reward. See {@link EpisodeSource#greedy}. */
+    @Override
+    public ValidationLosses.Batch validate(ValidationBatch batch, DeviceVectors weights, BooleanSupplier cancelled) {
+        List<Episode> episodes = source.greedy(
+                batch.step(), batch.index(), batch.samples(), weights, DeviceProgress.countingPolls(cancelled));
         double sum = 0;
         for (Episode episode : episodes) {
             sum += episode.score().reward();
         }
-        return sum / episodes.size();
+        return batch.perSample(sum / episodes.size());
     }
 
     private MicroBatchLoss lossOf(

@@ -140,13 +140,13 @@ public final class LeafComputation implements AutoCloseable {
      *
      * @param sampleIndex the sample's index in the run
      */
-    SampleScore score(LeafWork leafWork, long sampleIndex, int[] sample, float[] tokenLosses) {
+    SampleScore score(GradientPass pass, long sampleIndex, int[] sample, float[] tokenLosses) {
         roots.dropLocal();
         pool.beginStep(1);
         DeviceVectors gradient = pool.takeLeaf();
         DeviceVectors sum = pool.sumFor(gradient);
         FlatVectors host = pool.hostBufferFor(sum);
-        MicroBatchLoss result = leafWork.run(
+        MicroBatchLoss result = pass.run(
                 new long[] {sampleIndex},
                 sample,
                 weights,
@@ -197,10 +197,6 @@ public final class LeafComputation implements AutoCloseable {
         }
         MicroBatchLoss result = leafWork.run(sampleIndices, keptSamples, weights, target, listener, cancelled);
         return result.targetCount() == 0 ? new MicroBatchLoss(0, 0, 0, result.metricSums()) : result;
-    }
-
-    LeafWork work() {
-        return work;
     }
 
     /** Returns the indices of a micro-batch's samples, without those that the run skips. */

@@ -4,32 +4,36 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongFunction;
 import java.util.stream.IntStream;
+import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.gpu.model.DeviceVectors;
-import org.steelworks.gpu.model.GradientTarget;
-import org.steelworks.gpu.model.MicroBatchLoss;
-import org.steelworks.gpu.model.SectionListener;
 
 /**
- * Computes the loss and gradient of one micro-batch for a run's objective. The result depends only on the samples and
- * weights.
+ * What a worker computes differently for each objective: gradients, validation results and the scores of single samples.
+ * It owns none of the decoders and weights that it uses. Device thread only.
  */
-interface LeafWork {
+interface LeafWork extends GradientPass {
+    /** Returns the mean loss or reward of one micro-batch of a validation. The weights must be loaded. */
+    ValidationLosses.Batch validate(ValidationBatch batch, DeviceVectors weights, BooleanSupplier cancelled);
+
+    /** Returns the loss at each position of one sample, which is 0 where it has no target. The weights must be loaded. */
+    float[] tokenLosses(int[] sample, DeviceVectors weights);
+
     /**
-     * Runs the forward and backward pass.
+     * Returns the pass that gives a single sample the result that it has as a part of its micro-batch.
      *
-     * @param sampleIndices the samples' indices in the run. There is at least one, but fewer than a micro-batch if some are
-     *     skipped.
-     * @param samples the concatenated samples
-     * @param target the destination of the gradient
+     * @param sampleIndices the samples of the micro-batch
+     * @param samples gives the sample with an index
      */
-    MicroBatchLoss run(
-            long[] sampleIndices,
-            int[] samples,
-            DeviceVectors weights,
-            GradientTarget target,
-            SectionListener listener,
-            BooleanSupplier cancelled);
+    default GradientPass within(long[] sampleIndices, LongFunction<int[]> samples) {
+        return this;
+    }
+
+    /** Returns the source of the episodes that this work trains on, if it has rewards. Thread-safe. */
+    default Optional<EpisodeSource> episodes() {
+        return Optional.empty();
+    }
 
     /** Returns the work that audits compare instead of this one, if this one's results do not suit a comparison. */
     default Optional<LeafWork> auditSubstitute() {

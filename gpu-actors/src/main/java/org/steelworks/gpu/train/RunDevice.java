@@ -1,10 +1,8 @@
 package org.steelworks.gpu.train;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
@@ -14,13 +12,10 @@ import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
-import org.steelworks.core.example.PairSample;
 import org.steelworks.core.generation.AuditDigests;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
@@ -34,7 +29,7 @@ import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.ReplyRecord;
 import org.steelworks.core.reward.RewardFunction;
-import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.step.AuditTask;
 import org.steelworks.core.step.LeafSums;
@@ -47,11 +42,8 @@ import org.steelworks.gpu.kernel.GemmRate;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.GradientSumTransfer;
-import org.steelworks.gpu.model.MicroBatch;
-import org.steelworks.gpu.model.MicroBatchLoss;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.CausalLmLoss;
-import org.steelworks.gpu.objective.TokenObjective;
 import org.steelworks.gpu.optim.WeightDowncast;
 import org.steelworks.gpu.plan.DevicePlan;
 import org.steelworks.gpu.plan.GpuBudget;
@@ -71,8 +63,20 @@ import org.steelworks.gpu.tensor.PinnedMemory;
 import org.steelworks.gpu.tensor.Placement;
 
 /**
- * A worker's compute state and operations for one run. All methods except the accessors must be called on the device
- * thread.
+ * Owns everything that a worker allocates for one run: the training state in host memory, the weights on the device, the
+ * gradients, and the frozen models. It decides nothing about the order of work and sends nothing. Its caller runs a
+ * step as follows:
+ *
+ * <ol>
+ *   <li>{@link #compute} sums the gradients of this worker's leaves into {@link #roots}.
+ *   <li>{@link #sum} and {@link #reduce} combine them with the other workers' roots into {@link #reduced}.
+ *   <li>{@link #apply} updates the buckets of {@link #memory} that this worker holds.
+ * </ol>
+ *
+ * <p>The device's weights are a copy of those in host memory, so whatever changes the latter marks the copy as stale.
+ * A new gradient overwrites the previous one. All that depends on the objective is in the run's {@link LeafWork}.
+ *
+ * <p>Call every method on the device thread, except the accessors and those that say otherwise.
  */
 public final class RunDevice implements AutoCloseable {
     /**
@@ -81,50 +85,34 @@ public final class RunDevice implements AutoCloseable {
      */
     private static final double SNAPSHOT_POOL_FRACTION = 0.05;
 
+    private final RunSetup setup;
+    private final RunKernels kernels;
+    private final KernelLibrary compute;
+    private final StateSource source;
+    private final long initialFreeBytes;
+
+    // Host memory
     private final RunMemory memory;
-    private final WeightDowncast bf16Downcaster;
     private final RootMemory roots;
     private final ReducedMemory reduced;
     private final SnapshotPins pins;
+    private final PinnedMemory pinnedMemory;
+
+    // Models on the device
     private final SteelDecoder decoder;
     private final DeviceVectors weights;
+    private final FrozenModels frozen;
+
+    // Computations
+    private final Rollouts rollouts;
+    private final LeafWork work;
     private final LeafComputation leaves;
-    private final long initialFreeBytes;
     private final BucketReducer reducer;
     private final BucketUpdater updater;
-    private final StateSource source;
+    private final WeightDowncast bf16Downcaster;
 
-    private final int validationSequences;
-
-    /** The number of distinct samples in a validation that takes one mean over all batches, otherwise 0. */
-    private final long weightedSamples;
-
-    private final int ignoreIndex;
-    /** Whether samples are fine-tuning rows that carry a loss mask, rather than plain pretraining blocks. */
-    private final boolean hasLossMask;
-    /** The run's initial weights if it needs a reference model or a LoRA base, otherwise null. */
-    private final ReferenceWeights reference;
-    /** Null unless the objective is DPO. */
-    private DpoWork dpo;
-
-    /** Null unless the objective is GRPO. */
-    private GrpoWork grpo;
-
-    /** Null unless the run has a teacher, like the next two. */
-    private DistillWork distill;
-
-    private SteelDecoder teacher;
-    private ReferenceWeights teacherWeights;
-
-    private final Rollouts rollouts;
-    private final RewardFunction rewardFunction;
+    private final Optional<RewardFunction> rewardFunction;
     private volatile AnswerListener listener = AnswerListener.NONE;
-
-    private final CausalLmLoss validationLoss;
-    private final PinnedMemory pinnedMemory;
-    private final KernelLibrary compute;
-    private final TrainSpec.Precision precision;
-    private final RunKernels kernels;
 
     /** The machine's shared copy of the compute weights in this generation, or null. */
     private MachineWeights machineWeights;
@@ -198,7 +186,8 @@ public final class RunDevice implements AutoCloseable {
         BucketPlan buckets = BucketPlan.of(table, train.optimizer().name());
         this.kernels = kernels;
         this.compute = kernels.library();
-        this.precision = train.precision();
+        this.setup = setup;
+        this.source = source;
 
         this.bf16Downcaster = new WeightDowncast(host);
         this.memory = new RunMemory(table, buckets, train.precision());
@@ -210,24 +199,15 @@ public final class RunDevice implements AutoCloseable {
         this.pins = new SnapshotPins(memory, SNAPSHOT_POOL_FRACTION);
         this.decoder = new SteelDecoder(compute, table, train.precision(), setup.arithmetic(), setup.sequenceLength());
         this.weights = decoder.bindWithoutLoading(memory.computeWeights());
-        this.rewardFunction = rewardFunction;
-        this.reference =
-                setup.needsInitialWeights() ? new ReferenceWeights(compute, decoder, precision, gradients) : null;
+        this.rewardFunction = Optional.ofNullable(rewardFunction);
         this.rollouts = new Rollouts(decoder, setup, compute.threads());
         this.initialFreeBytes = ownShareOfMemory(compute);
-        this.leaves =
-                new LeafComputation(createGradientPool(setup), weights, roots, setup, createLeafWork(setup, gradients));
+        GradientPool pool = createGradientPool();
+        this.frozen = new FrozenModels(compute, decoder, setup, gradients);
+        this.work = frozen.teacher().map(this::workWithTeacher).orElseGet(() -> workOfKind(rewardFunction));
+        this.leaves = new LeafComputation(pool, weights, roots, setup, work);
         this.reducer = new BucketReducer(new LeafTree(train.leaves()), roots, reduced, host.threads());
         this.updater = new BucketUpdater(host, compute, setup, memory, pins);
-        this.source = source;
-        this.validationSequences = train.microBatch();
-        this.ignoreIndex = train.ignoreIndex();
-        this.hasLossMask = setup.traits().kind().isFineTuning();
-        boolean weighsTargets = train.validationRule() == TrainSpec.ValidationRule.POOLED
-                || (!hasLossMask && train.validationRule() == TrainSpec.ValidationRule.SPREAD);
-        this.weightedSamples = weighsTargets ? setup.validationSamples() : 0;
-        this.validationLoss =
-                CausalLmLoss.validation(train, hasLossMask || weighsTargets ? ignoreIndex : MicroBatch.NO_IGNORE_INDEX);
     }
 
     /** Computes the fingerprint that {@link #open} would produce, without allocating the run's memory. */
@@ -255,7 +235,7 @@ public final class RunDevice implements AutoCloseable {
         return initialFreeBytes;
     }
 
-    private GradientPool createGradientPool(RunSetup setup) {
+    private GradientPool createGradientPool() {
         ParameterTable table = decoder.table();
         TrainSpec train = setup.train();
         int chunkRows = SteelDecoder.headChunkRows(setup.model().vocabSize(), train.device(), setup.arithmetic());
@@ -274,44 +254,26 @@ public final class RunDevice implements AutoCloseable {
                         .sumsOnHost());
     }
 
-    private LeafWork createLeafWork(RunSetup setup, BufferSource sharedMemory) {
-        if (setup.train().distill().isPresent()) {
-            return distillWork(setup, setup.train().distill().get().teacher(), sharedMemory);
-        }
-        Supplier<LeafWork> nextToken = () -> new TokenWork(decoder, setup, CausalLmLoss.of(setup.train()));
-        if (setup.objective() == null) {
-            return nextToken.get();
-        }
-        Supplier<DeviceVectors> referenceWeights = setup.traits().needsReferenceModel() ? reference::weights : null;
-        return setup.objective()
-                .method()
-                .match(
-                        sft -> nextToken.get(),
-                        dpo -> dpoWork(setup, referenceWeights),
-                        grpo -> grpoWork(setup, referenceWeights));
+    private LeafWork workWithTeacher(FrozenModels.Teacher teacher) {
+        return new DistillWork(decoder, setup, teacher.decoder(), teacher.frozen()::weights, rollouts);
     }
 
-    private LeafWork distillWork(RunSetup setup, ModelSpec model, BufferSource sharedMemory) {
-        this.teacher = new SteelDecoder(
-                compute, ParameterTable.of(model), precision, setup.arithmetic(), setup.sequenceLength());
-        this.teacherWeights = new ReferenceWeights(compute, teacher, precision, sharedMemory);
-        this.distill = new DistillWork(decoder, setup, teacher, teacherWeights::weights, rollouts);
-        return distill;
-    }
-
-    private LeafWork dpoWork(RunSetup setup, Supplier<DeviceVectors> referenceWeights) {
-        this.dpo = new DpoWork(decoder, setup, referenceWeights);
-        return dpo;
-    }
-
-    private LeafWork grpoWork(RunSetup setup, Supplier<DeviceVectors> referenceWeights) {
-        this.grpo = new GrpoWork(
-                decoder,
-                setup,
-                new EpisodeSource(setup, rollouts, rewardFunction),
-                referenceWeights,
-                prompt -> listener.onAnswered(prompt));
-        return grpo;
+    private LeafWork workOfKind(RewardFunction judge) {
+        RunKind kind = setup.traits().kind();
+        Supplier<DeviceVectors> reference = setup.traits().needsReferenceModel() ? frozen::initialWeights : null;
+        return switch (kind) {
+            case PRETRAIN, SFT -> new TokenWork(decoder, setup, CausalLmLoss.of(setup.train()));
+            case DPO -> new DpoWork(decoder, setup, reference);
+            case GRPO ->
+                new GrpoWork(
+                        decoder,
+                        setup,
+                        new EpisodeSource(setup, rollouts, judge),
+                        reference,
+                        prompt -> listener.onAnswered(prompt));
+            case PREPARE, EVAL, PIPELINE, VERIFY ->
+                throw new IllegalArgumentException("kind " + kind.key() + " does not train");
+        };
     }
 
     /** Sets the listener for rollouts. Thread-safe. */
@@ -321,28 +283,24 @@ public final class RunDevice implements AutoCloseable {
 
     /** Sets the record that a run with recorded replies needs before its first step. Thread-safe. */
     public void setReplyRecord(ReplyRecord record) {
-        if (grpo != null) {
-            grpo.source().setRecord(record);
-        }
+        work.episodes().ifPresent(episodes -> episodes.setRecord(record));
     }
 
     /** See {@link RewardFunction#setWaitListener}. Thread-safe. */
     public void setWaitListener(Consumer<Reason> waitListener) {
-        if (rewardFunction != null) {
-            rewardFunction.setWaitListener(waitListener);
-        }
+        rewardFunction.ifPresent(function -> function.setWaitListener(waitListener));
     }
 
     /** Lets the reward function finish if this is the run's last step. Call it before the step's sums are reported. */
     public void finishRewards(long step) {
-        if (grpo != null && step == grpo.setup().train().steps()) {
-            grpo.source().finish();
+        if (step == setup.train().steps()) {
+            work.episodes().ifPresent(EpisodeSource::finish);
         }
     }
 
     /** The total time that this worker has spent on scoring answers. */
     public long rewardNs() {
-        return grpo == null ? 0 : grpo.source().rewardNs();
+        return work.episodes().map(EpisodeSource::rewardNs).orElse(0L);
     }
 
     public RunMemory memory() {
@@ -371,7 +329,7 @@ public final class RunDevice implements AutoCloseable {
 
     /** Measures the device's peak FLOP/s. See {@link GemmRate}. */
     public double peakFlops() {
-        return GemmRate.measure(compute, precision, System::nanoTime);
+        return GemmRate.measure(compute, setup.train().precision(), System::nanoTime);
     }
 
     /** Preallocates gradient memory, so that other workers do not wait for it during the first step. */
@@ -383,7 +341,7 @@ public final class RunDevice implements AutoCloseable {
     public LeafSums compute(
             long step, LeafRange range, IntFunction<int[]> tokens, BooleanSupplier cancelled, RootListener listener) {
         reduced.releaseAll();
-        loadReference();
+        frozen.load(source, weights);
         return leaves.run(step, range, tokens, cancelled, listener);
     }
 
@@ -401,9 +359,15 @@ public final class RunDevice implements AutoCloseable {
             RootListener listener,
             Consumer<AuditDigests> onDigests) {
         reduced.releaseAll();
-        loadReference();
+        frozen.load(source, weights);
         List<Digest128> ranges = new ArrayList<>();
         LeafSums sums = leaves.runAudited(audit, range, tokens, cancelled, listener, ranges);
+        onDigests.accept(new AuditDigests(digestUsedWeights(held, range), ranges, updater.probe(audit.probes())));
+        return sums;
+    }
+
+    /** Digests the weights that the last pass used. Weights that differ from this worker's own give a unique digest. */
+    private Digest128 digestUsedWeights(BitSet held, LeafRange range) {
         DigestStream usedWeights = new DigestStream();
         for (int bucket = 0; bucket < memory.buckets().size(); bucket++) {
             DeviceProgress.advance();
@@ -415,56 +379,20 @@ public final class RunDevice implements AutoCloseable {
                 usedWeights.put(ByteBuffer.allocate(Integer.BYTES).putInt(0, range.from()));
             }
         }
-        onDigests.accept(new AuditDigests(usedWeights.digest(), ranges, updater.probe(audit.probes())));
-        return sums;
+        return usedWeights.digest();
     }
 
     /**
-     * Evaluates the current weights on one validation micro-batch. For pretraining and SFT, returns the mean
-     * cross-entropy without z-loss or label smoothing. For DPO, returns the training loss, and for GRPO the mean reward.
-     * For bare prompts, returns the divergence from the teacher on greedy answers.
+     * Evaluates the current weights on one validation micro-batch. See {@link LeafWork#validate}.
      *
      * @param step the step that the validation follows
      * @param index the batch's index in the validation
      * @param samples the concatenated samples
      */
     public ValidationLosses.Batch validationLoss(long step, int index, int[] samples, BooleanSupplier cancelled) {
-        loadReference();
+        frozen.load(source, weights);
         weights.load();
-        // The feed fills the last batch with samples that earlier batches had. A weighted validation leaves them out.
-        boolean weighted = weightedSamples > 0;
-        int rows = weighted
-                ? (int) Math.min(validationSequences, weightedSamples - (long) index * validationSequences)
-                : validationSequences;
-        int[] scored = Arrays.copyOf(samples, samples.length / validationSequences * rows);
-        if (dpo != null) {
-            return new ValidationLosses.Batch(dpo.loss(scored, weights, cancelled), weighted ? rows : 1);
-        }
-        if (grpo != null) {
-            return new ValidationLosses.Batch(
-                    grpo.reward(step, index, scored, weights, cancelled), weighted ? rows : 1);
-        }
-        MicroBatchLoss loss = tokenLoss(scored, rows, cancelled);
-        return new ValidationLosses.Batch(loss.value(), weighted ? loss.targetCount() : 1);
-    }
-
-    /** An unweighted validation scores bare prompts only in a batch without any answer. */
-    private MicroBatchLoss tokenLoss(int[] samples, int rows, BooleanSupplier cancelled) {
-        if (!hasLossMask) {
-            MicroBatch blocks = MicroBatch.ofBlocks(samples, rows, samples.length / rows - 1);
-            return decoder.loss(blocks, weights, validationLoss, cancelled);
-        }
-        if (distill != null && distill.hasOnlyPrompts(samples)) {
-            return distill.greedyDivergence(samples, weights, cancelled);
-        }
-        MicroBatchLoss answers = decoder.loss(MicroBatch.ofExamples(samples, rows), weights, validationLoss, cancelled);
-        if (distill == null || weightedSamples == 0 || !distill.hasBarePrompts(samples)) {
-            return answers;
-        }
-        MicroBatchLoss prompts = distill.greedyDivergence(samples, weights, cancelled);
-        double sum = answers.sum() + prompts.sum();
-        long targets = answers.targetCount() + prompts.targetCount();
-        return new MicroBatchLoss(sum / targets, sum, targets);
+        return work.validate(ValidationBatch.of(setup, step, index, samples), weights, cancelled);
     }
 
     /**
@@ -473,77 +401,27 @@ public final class RunDevice implements AutoCloseable {
      * @param sampleIndex the sample's index in the run
      */
     public SampleScore score(long sampleIndex, int[] sample) {
-        return score(sampleIndex, sample, leaves.work());
+        return score(sampleIndex, sample, work);
     }
 
     /**
-     * Like {@link #score(long, int[])}, for a sample of the next step. With recorded replies, it gets the episodes that it has
-     * in its micro-batch.
+     * Like {@link #score(long, int[])}, for a sample of the next step. With recorded replies, it gets the episodes
+     * that it has in its micro-batch.
      *
      * @param samples gives the sample with an index
      */
     public SampleScore scoreInStep(long sampleIndex, LongFunction<int[]> samples) {
-        if (grpo == null || !grpo.setup().objective().grpo().feedback().recorded()) {
-            return score(sampleIndex, samples.apply(sampleIndex));
-        }
-        long[] indices = leaves.trainedIndices(
-                sampleIndex - sampleIndex % grpo.setup().train().microBatch());
-        int[] microBatch = LongStream.of(indices)
-                .mapToObj(samples)
-                .flatMapToInt(IntStream::of)
-                .toArray();
-        return score(sampleIndex, samples.apply(sampleIndex), grpo.within(indices, microBatch));
+        long[] microBatch =
+                leaves.trainedIndices(sampleIndex - sampleIndex % setup.train().microBatch());
+        GradientPass pass = work.within(microBatch, samples);
+        return score(sampleIndex, samples.apply(sampleIndex), pass);
     }
 
-    private SampleScore score(long sampleIndex, int[] sample, LeafWork work) {
+    private SampleScore score(long sampleIndex, int[] sample, GradientPass pass) {
         reduced.releaseAll();
-        loadReference();
+        frozen.load(source, weights);
         weights.load();
-        return leaves.score(work, sampleIndex, sample, tokenLosses(sample));
-    }
-
-    private float[] tokenLosses(int[] sample) {
-        float[] losses = new float[sample.length];
-        if (grpo != null) {
-            return losses;
-        }
-        int rowCount = dpo == null ? 1 : 2;
-        int[] tokens = dpo == null ? sample : PairSample.rows(sample, 1);
-        int width = tokens.length / rowCount;
-        MicroBatch batch =
-                hasLossMask ? MicroBatch.ofRows(tokens, rowCount) : MicroBatch.ofBlocks(tokens, 1, width - 1);
-        TokenObjective.TokenScores scores = decoder.tokenScores(batch, weights, () -> false);
-        for (int i = 0; i < rowCount * scores.length(); i++) {
-            int target = i / scores.length() * width + i % scores.length() + 1;
-            if (scores.unmasked()[i] && tokens[target] != ignoreIndex) {
-                losses[target] = -scores.logProbs()[i];
-            }
-        }
-        return losses;
-    }
-
-    /**
-     * Loads the reference's and the teacher's weights on first use. They are not loaded with the initial state, because a joining worker
-     * receives its state from peers.
-     */
-    private void loadReference() {
-        if (reference != null) {
-            try {
-                reference.load(source);
-                if (weights.isAdapter()) {
-                    weights.attachToBase(reference.weights());
-                }
-            } catch (IOException e) {
-                throw new UncheckedIOException("the run's initial model cannot be read: " + e.getMessage(), e);
-            }
-        }
-        if (teacher != null && teacherWeights.weights() == null) {
-            try {
-                teacherWeights.load(source.teacherSource());
-            } catch (IOException e) {
-                throw new UncheckedIOException("the run's teacher cannot be read: " + e.getMessage(), e);
-            }
-        }
+        return leaves.score(pass, sampleIndex, sample, work.tokenLosses(sample, weights));
     }
 
     /** Completes the tree reduction of a bucket's gradient. See {@link BucketReducer#reduce}. */
@@ -627,17 +505,9 @@ public final class RunDevice implements AutoCloseable {
         leaves.close();
         setMachineWeights(null);
         weights.close();
-        if (reference != null) {
-            reference.close();
-        }
-        if (teacher != null) {
-            teacherWeights.close();
-            teacher.close();
-        }
+        frozen.close();
         rollouts.close();
-        if (rewardFunction != null) {
-            rewardFunction.close();
-        }
+        rewardFunction.ifPresent(RewardFunction::close);
         decoder.close();
         pinnedMemory.close();
         kernels.close();

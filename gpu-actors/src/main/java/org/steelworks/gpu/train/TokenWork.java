@@ -1,6 +1,7 @@
 package org.steelworks.gpu.train;
 
 import java.util.function.BooleanSupplier;
+import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.GradientTarget;
@@ -37,6 +38,16 @@ record TokenWork(SteelDecoder decoder, RunSetup setup, CausalLmLoss loss) implem
         // The last block may hold one token and padding. Older runs treat its mean over no targets as a non-finite
         // loss.
         return result.targetCount() == 0 && setup.model().hasRecordedIds() ? new MicroBatchLoss(0, 0, 0) : result;
+    }
+
+    @Override
+    public ValidationLosses.Batch validate(ValidationBatch batch, DeviceVectors weights, BooleanSupplier cancelled) {
+        return batch.perTarget(new CrossEntropy(decoder, setup).mean(batch, weights, cancelled));
+    }
+
+    @Override
+    public float[] tokenLosses(int[] sample, DeviceVectors weights) {
+        return new CrossEntropy(decoder, setup).ofEachToken(sample, 1, weights);
     }
 
     static MicroBatch rows(RunSetup setup, int[] samples, int count) {
