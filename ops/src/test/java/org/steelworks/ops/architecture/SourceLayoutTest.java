@@ -108,6 +108,21 @@ class SourceLayoutTest {
                 .isEmpty();
     }
 
+    /** The formatter gives the labels of one switch the same indentation, and its closing brace a smaller one. */
+    @Test
+    void shouldLetTheCompilerFindEveryDecisionAboutAKind() throws IOException {
+        String label = "case [\\w, ]*\\b(PRETRAIN|SFT|DPO|GRPO|EVAL|PIPELINE|ADAMW|MUON)\\b";
+        assertThat(filesWith("\\n( +)" + label + ".*+(?:\\n+\\1(?!default\\b).*+)*+\\n+\\1default\\b"))
+                .as("files with a default branch in a switch over RunKind or OptimizerName")
+                .isEmpty();
+        assertThat(filesWith("instanceof (ObjectiveSpec\\.)?(Sft|Dpo|Grpo)\\b"))
+                .as("files that test an objective's class instead of calling match")
+                .isEmpty();
+        assertThat(filesWith("objective(\\(\\))?\\s*[=!]=\\s*null"))
+                .as("files that test the objective for null instead of asking RunKind")
+                .containsExactly("RunKind.java");
+    }
+
     @Test
     void shouldNotSelectTheOptimizerByItsSettings() throws IOException {
         // The stored settings have no name, so TrainSpec derives it.
