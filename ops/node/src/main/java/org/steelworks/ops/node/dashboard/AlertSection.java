@@ -201,7 +201,7 @@ final class AlertSection {
                     "a",
                     words.translate("attention.group"),
                     "href",
-                    GroupPage.path(card.jobs().get(0)));
+                    JobLinks.groupPath(card.jobs().get(0)));
         } else {
             renderActions(alert);
         }
@@ -288,7 +288,7 @@ final class AlertSection {
     /** @param note HTML */
     private void renderJob(JobView job, String note) {
         html.open("li", "data-row", job.id().value());
-        html.element("a", RunComparisonPage.label(job), "href", "/ui/runs/" + job.id());
+        html.element("a", JobLinks.label(job), "href", "/ui/runs/" + job.id());
         html.raw(words.badge(job.state(), "calm"))
                 .open("div", "class", "note")
                 .raw(note)

@@ -42,7 +42,7 @@ record ChartPanels(Html html, Words words, Permissions permissions) {
             List<Long> marks) {
         /** Blocks on disk I/O. */
         static Run of(JobView job, RunCurves curves) {
-            List<ScoreCurve> scores = Dashboard.read(job, List.of(), dir -> CurvesRoute.scores(job));
+            List<ScoreCurve> scores = JobFolder.read(job, List.of(), dir -> CurvesRoute.scores(job));
             MetricsIndex index = curves.index(job);
             return new Run(job, index, index.latest(), scores, "", "", List.of());
         }
@@ -128,7 +128,7 @@ record ChartPanels(Html html, Words words, Permissions permissions) {
                     job.isDoubtful() ? "" : null,
                     "data-marks",
                     marks.isEmpty() ? null : marks);
-            html.raw(swatch(job, i)).element("a", RunComparisonPage.label(job), "href", "/ui/runs/" + job.id());
+            html.raw(swatch(job, i)).element("a", JobLinks.label(job), "href", "/ui/runs/" + job.id());
             html.element("code", run.setting(), "class", "setting").raw(words.doubtBadge(job));
             html.element("span", run.note(), "class", "note");
             if (runs.size() > 1) {

@@ -37,7 +37,7 @@ public final class ComparisonFile {
                 "default-src 'none'; style-src 'unsafe-inline'");
         html.element("title", title + " · Steelworks")
                 .open("style")
-                .raw(Resources.text(ComparisonFile.class, "steel.css"))
+                .raw(Resources.text(ComparisonFile.class, PageLayout.RESOURCES + "steel.css"))
                 .close("style");
         html.close("head").open("body").open("main").element("h1", title);
         ComparisonSections sections = new ComparisonSections(html, words);

@@ -22,8 +22,6 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.MediaTypes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.core.io.Resources;
 import org.steelworks.core.job.JobView;
@@ -58,7 +56,6 @@ import org.steelworks.ops.run.report.RunReport;
  * <p>Pages require the cookie that is set by signing in with a token. Buttons call the API with the token itself.
  */
 public final class Dashboard {
-    private static final Logger LOG = LoggerFactory.getLogger(Dashboard.class);
 
     private static final String CONTENT_SECURITY_POLICY =
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:;"
@@ -246,7 +243,8 @@ public final class Dashboard {
     }
 
     private CompletionStage<Optional<ReportSection.Shown>> visibleReport(Call call, JobView job) {
-        Optional<RunReport> report = job.trains() ? read(job, Optional.empty(), RunReport::read) : Optional.empty();
+        Optional<RunReport> report =
+                job.trains() ? JobFolder.read(job, Optional.empty(), RunReport::read) : Optional.empty();
         return report.isEmpty()
                 ? CompletableFuture.completedFuture(Optional.empty())
                 : history.mayReadCompletions(call, job)
@@ -358,38 +356,21 @@ public final class Dashboard {
     }
 
     private static Map<String, Map<String, Double>> scores(JobView job) {
-        return read(job, Map.of(), EvalScores::read);
+        return JobFolder.read(job, Map.of(), EvalScores::read);
     }
 
     private static List<VerifiedPart> verdicts(JobView job) {
-        return read(job, List.of(), VerifyFolder::read);
+        return JobFolder.read(job, List.of(), VerifyFolder::read);
     }
 
     private static Completions completions(JobView job, CompletionsSection.Options options) {
         return job.trains()
-                ? read(
+                ? JobFolder.read(
                         job,
                         Completions.NONE,
                         dir -> Completions.read(
                                 dir, options.step(), options.verdict(), CompletionsSection.MAX_COMPLETIONS))
                 : Completions.NONE;
-    }
-
-    interface Reader<T> {
-        T read(Path dir) throws IOException;
-    }
-
-    /**
-     * Reads from a job's folder. On failure, logs a warning and returns the fallback, so that the rest of the page is
-     * still shown.
-     */
-    static <T> T read(JobView job, T fallback, Reader<T> reader) {
-        try {
-            return reader.read(Path.of(job.dir()));
-        } catch (IOException e) {
-            LOG.warn("A file of job {} is not shown on its page: {}", job.id(), e.toString());
-            return fallback;
-        }
     }
 
     private static JobView findJob(ClusterSnapshot snapshot, Call call) {

@@ -53,7 +53,7 @@ record ForksSection(Html html, Words words) {
         html.open("li", "data-row", job.id().value()).open("div");
         html.element(
                 "a",
-                RunComparisonPage.label(job),
+                JobLinks.label(job),
                 "href",
                 "/ui/runs/" + job.id(),
                 "aria-current",
@@ -120,7 +120,7 @@ record ForksSection(Html html, Words words) {
                 .text(words.translate("runs.with") + " ")
                 .open("select", "name", RunComparisonPage.WITH_PARAMETER);
         others.forEach(other -> html.element(
-                "option", RunComparisonPage.label(other), "value", other.id().value()));
+                "option", JobLinks.label(other), "value", other.id().value()));
         html.close("select").close("label");
         html.element("button", words.translate("compare.go"), "type", "submit").close("form");
     }

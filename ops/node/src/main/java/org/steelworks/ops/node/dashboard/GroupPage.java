@@ -26,11 +26,6 @@ record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest r
     /** @param text a job's cell for sorting, by the job's index; null if it has none */
     private record Column(String key, String heading, IntFunction<String> text, IntFunction<String> html) {}
 
-    /** The address names a job, because a group's name may be any text. */
-    static String path(JobView member) {
-        return "/ui/runs/" + member.id() + "/group";
-    }
-
     static String render(
             Language language,
             List<JobView> jobs,
@@ -56,7 +51,7 @@ record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest r
                                 .toList()),
                 request);
         String title = page.words.translate("group.heading", jobs.get(0).group());
-        return new PageLayout(language, path(jobs.get(0))).withCharts(title, html -> {
+        return new PageLayout(language, JobLinks.groupPath(jobs.get(0))).withCharts(title, html -> {
             html.element("h1", title);
             page.table(html);
             page.means(html);
@@ -191,13 +186,13 @@ record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest r
                         columns.stream().map(Column::heading).toList(),
                         "")
                 .labelled();
-        Page<Integer> page = Page.of(order, request.page(JobListSection.PAGE), Page.ROWS);
+        Page<Integer> page = Page.of(order, request.page(Sections.PAGE), Page.ROWS);
         page.rows()
                 .forEach(i -> table.row(
                         jobs.get(i).id().value(),
                         columns.stream().map(column -> column.html().apply(i)).toArray(String[]::new)));
         table.end();
-        sections.renderPagination(page, JobListSection.PAGE, "group", request);
+        sections.renderPagination(page, Sections.PAGE, "group", request);
         html.close("section");
     }
 

@@ -23,8 +23,6 @@ import org.steelworks.ops.run.curves.MetricNames;
  * jobs by priority, then finished jobs with the newest first.
  */
 final class JobListSection {
-    /** The query parameter for the page number. */
-    static final String PAGE = "page";
 
     private JobListSection() {}
 
@@ -41,7 +39,7 @@ final class JobListSection {
                     request.query().getOrDefault("state", ""),
                     request.text(),
                     request.query().getOrDefault(Sections.SORT, ""),
-                    request.page(PAGE));
+                    request.page(Sections.PAGE));
         }
 
         Optional<Column> column() {

@@ -36,7 +36,7 @@ record JobRows(Html html, Words words, ClusterSnapshot snapshot) {
             }
         }
         table.end();
-        sections.renderPagination(page, JobListSection.PAGE, "jobs", request);
+        sections.renderPagination(page, Sections.PAGE, "jobs", request);
         html.close("section");
     }
 
@@ -97,7 +97,7 @@ record JobRows(Html html, Words words, ClusterSnapshot snapshot) {
                 ? job.name().substring(job.group().length() + 1)
                 : job.name();
         Html cell = new Html().open("div", "class", inSweep ? "job depth-1" : "job");
-        cell.element("a", name, "href", "/ui/runs/" + job.id(), "title", RunComparisonPage.label(job));
+        cell.element("a", name, "href", "/ui/runs/" + job.id(), "title", JobLinks.label(job));
         List<String> details = new ArrayList<>();
         if (!job.name().equals(job.id().value())) {
             details.add(Sections.text(job.id().value()));
@@ -116,7 +116,7 @@ record JobRows(Html html, Words words, ClusterSnapshot snapshot) {
     }
 
     private static String groupLink(JobView member, String text) {
-        return new Html().element("a", text, "href", GroupPage.path(member)).toString();
+        return new Html().element("a", text, "href", JobLinks.groupPath(member)).toString();
     }
 
     private void addSweep(Table table, List<JobView> jobs, PageRequest request) {

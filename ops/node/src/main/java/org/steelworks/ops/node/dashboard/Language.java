@@ -27,10 +27,10 @@ enum Language {
         this.tag = tag;
         this.name = name;
         this.alertMessages = new AlertMessages(tag);
-        this.translations = Resources.properties(Language.class, "words_" + tag + ".properties");
+        this.translations = Resources.properties(Language.class, PageLayout.RESOURCES + "words_" + tag + ".properties");
         this.reasonTemplates = tag.equals("en")
                 ? new Properties()
-                : Resources.properties(Language.class, "reasons_" + tag + ".properties");
+                : Resources.properties(Language.class, PageLayout.RESOURCES + "reasons_" + tag + ".properties");
     }
 
     /**

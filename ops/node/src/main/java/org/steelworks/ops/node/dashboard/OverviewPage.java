@@ -21,11 +21,33 @@ final class OverviewPage {
             new AlertSection(html, words, snapshot, request).renderAll();
             Sections sections = new Sections(html, words);
             tiles(html, sections, words, snapshot);
-            sections.filter(JobListSection.Options.of(request));
+            filter(html, words, JobListSection.Options.of(request));
             new JobRows(html, words, snapshot).jobs(request);
             sections.workerSummary(snapshot.workers(), MAX_WORKERS, request.permissions());
             new EventsSection(html, words, request).render(snapshot.events(), MAX_EVENTS, true);
         });
+    }
+
+    /** Renders the job filter. The form is outside any section, so that live updates do not reset the input. */
+    private static void filter(Html html, Words words, JobListSection.Options options) {
+        new Sections(html, words).openSearchForm("/", words.translate("filter.text"), options.text());
+        html.open("label").text(words.translate("filter.state") + " ");
+        html.open("select", "name", "state");
+        html.element("option", words.translate("filter.all"), "value", "");
+        for (JobListSection.Group group : JobListSection.Group.values()) {
+            html.element(
+                    "option",
+                    words.translate("filter." + group.key()),
+                    "value",
+                    group.key(),
+                    "selected",
+                    group.key().equals(options.state()) ? "" : null);
+        }
+        html.close("select").close("label");
+        if (options.column().isPresent()) {
+            html.open("input", "type", "hidden", "name", Sections.SORT, "value", options.sort());
+        }
+        html.element("button", words.translate("filter.go"), "type", "submit").close("form");
     }
 
     private static void tiles(Html html, Sections sections, Words words, ClusterSnapshot snapshot) {

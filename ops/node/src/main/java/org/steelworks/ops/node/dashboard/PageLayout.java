@@ -5,6 +5,9 @@ import org.steelworks.core.html.Html;
 
 /** The layout shared by all pages: head, navigation, language switch and connection status. */
 final class PageLayout {
+    /** The folder of the style sheet, the scripts and the translations. */
+    static final String RESOURCES = "/org/steelworks/ops/node/dashboard/";
+
     /** A browser may keep the assets, because each start of a node gives them new addresses. */
     private static final String ASSET_VERSION = Long.toString(System.currentTimeMillis(), Character.MAX_RADIX);
 

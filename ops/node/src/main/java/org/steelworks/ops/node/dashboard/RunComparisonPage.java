@@ -27,10 +27,6 @@ record RunComparisonPage(Html html, Words words, List<JobView> jobs) {
                 + others.stream().map(other -> other.id().value()).collect(Collectors.joining(","));
     }
 
-    static String label(JobView job) {
-        return job.name().equals(job.id().value()) ? job.name() : job.id() + " · " + job.name();
-    }
-
     /** Blocks on disk I/O. */
     static String render(
             Language language, List<JobView> jobs, RunCurves curves, RunComparison comparison, ForkTree forkTree) {

@@ -76,7 +76,7 @@ final class RunEvents {
                 .toList());
         Map<String, Integer> onBoard = new HashMap<>();
         events.forEach(event -> onBoard.merge(untimed(event), 1, Integer::sum));
-        for (String line : Dashboard.read(job, List.<String>of(), this::lines)) {
+        for (String line : JobFolder.read(job, List.<String>of(), this::lines)) {
             RunEvent event = parse(line, id);
             if (event != null && onBoard.merge(untimed(event), -1, Integer::sum) < 0) {
                 events.add(event);

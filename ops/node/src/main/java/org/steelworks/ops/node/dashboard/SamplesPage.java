@@ -20,7 +20,7 @@ final class SamplesPage {
         String title = words.translate("samples.title", Words.count(page.step()));
         return new PageLayout(language, path(job, page.step(), page.offset())).renderStatic(title, html -> {
             html.element("h1", title).open("p", "class", "pages contents");
-            html.element("a", RunComparisonPage.label(job), "href", "/ui/runs/" + job.id());
+            html.element("a", JobLinks.label(job), "href", "/ui/runs/" + job.id());
             if (page.step() > 1) {
                 html.element("a", words.translate("samples.previous"), "href", path(job, page.step() - 1, 0));
             }

@@ -23,6 +23,9 @@ record Sections(Html html, Words words) {
     /** The query parameter with the key of the column to sort by, after a minus sign for a descending order. */
     static final String SORT = "sort";
 
+    /** The query parameter for the page number of a list of jobs. */
+    static final String PAGE = "page";
+
     private static final int MAX_JOB_LINKS = 3;
 
     void open(String id, String title) {
@@ -145,7 +148,7 @@ record Sections(Html html, Words words) {
      * @param sort the current value of {@link #SORT}
      */
     void sortLinks(Map<String, String> headings, String sort, String section, PageRequest request) {
-        PageRequest firstPage = request.without(JobListSection.PAGE);
+        PageRequest firstPage = request.without(PAGE);
         html.open("p", "class", "sorting").text(words.translate("group.sort"));
         headings.forEach((key, heading) -> {
             boolean ascending = !key.isEmpty() && sort.equals(key);
@@ -201,30 +204,8 @@ record Sections(Html html, Words words) {
         html.close("nav");
     }
 
-    /** Renders the job filter. The form is outside any section, so that live updates do not reset the input. */
-    void filter(JobListSection.Options options) {
-        openSearchForm("/", words.translate("filter.text"), options.text());
-        html.open("label").text(words.translate("filter.state") + " ");
-        html.open("select", "name", "state");
-        html.element("option", words.translate("filter.all"), "value", "");
-        for (JobListSection.Group group : JobListSection.Group.values()) {
-            html.element(
-                    "option",
-                    words.translate("filter." + group.key()),
-                    "value",
-                    group.key(),
-                    "selected",
-                    group.key().equals(options.state()) ? "" : null);
-        }
-        html.close("select").close("label");
-        if (options.column().isPresent()) {
-            html.open("input", "type", "hidden", "name", SORT, "value", options.sort());
-        }
-        html.element("button", words.translate("filter.go"), "type", "submit").close("form");
-    }
-
     /** Opens a form with a search field. The caller closes it. */
-    private void openSearchForm(String path, String label, String text) {
+    void openSearchForm(String path, String label, String text) {
         html.open("form", "class", "filter", "action", path, "method", "get", "role", "search");
         html.open("label").text(label + " ");
         html.open("input", "type", "search", "name", "q", "value", text, "maxlength", "100");
