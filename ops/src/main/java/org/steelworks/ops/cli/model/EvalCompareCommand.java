@@ -18,7 +18,7 @@ import org.steelworks.eval.compare.Difference;
 import org.steelworks.eval.compare.Tally;
 import org.steelworks.eval.result.ResultFiles;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.node.dashboard.ComparisonFile;
+import org.steelworks.ops.node.dashboard.evaluation.ComparisonFile;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;

@@ -1,6 +1,9 @@
 package org.steelworks.ops.node.dashboard;
 
 import java.nio.file.Path;
+import org.steelworks.ops.node.dashboard.page.Language;
+import org.steelworks.ops.node.dashboard.page.PageLayout;
+import org.steelworks.ops.node.dashboard.page.Words;
 
 /** The sign-in page, which asks for a token. */
 final class LoginPage {

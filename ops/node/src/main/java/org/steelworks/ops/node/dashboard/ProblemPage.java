@@ -1,5 +1,8 @@
 package org.steelworks.ops.node.dashboard;
 
+import org.steelworks.ops.node.dashboard.page.Language;
+import org.steelworks.ops.node.dashboard.page.PageLayout;
+import org.steelworks.ops.node.dashboard.page.Words;
 import org.steelworks.ops.node.http.Problem;
 
 /** The error page. */

@@ -11,6 +11,12 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.ops.node.dashboard.evaluation.ComparisonCache;
+import org.steelworks.ops.node.dashboard.evaluation.ComparisonOptions;
+import org.steelworks.ops.node.dashboard.evaluation.ComparisonPage;
+import org.steelworks.ops.node.dashboard.job.RunPage;
+import org.steelworks.ops.node.dashboard.page.Language;
+import org.steelworks.ops.node.dashboard.page.PageRequest;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.run.replay.VerifiedPart;
 

@@ -2,6 +2,7 @@ package org.steelworks.ops.node.dashboard;
 
 import java.util.Map;
 import org.steelworks.ops.node.access.Permissions;
+import org.steelworks.ops.node.dashboard.page.PageRequest;
 
 /** Page requests for tests that render without a server. */
 final class SampleRequests {
