@@ -15,15 +15,37 @@ import org.jspecify.annotations.Nullable;
     @JsonSubTypes.Type(value = DeviceEvent.Readmitted.class, name = "readmitted")
 })
 public sealed interface DeviceEvent {
-    record Found(Finding finding) implements DeviceEvent {}
+    void accept(Visitor visitor);
+
+    record Found(Finding finding) implements DeviceEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** @param cleanMs the time of each device's latest clean audit */
-    record Audited(Map<String, Long> cleanMs) implements DeviceEvent {}
+    record Audited(Map<String, Long> cleanMs) implements DeviceEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
-    record Disputed(Dispute dispute) implements DeviceEvent {}
+    record Disputed(Dispute dispute) implements DeviceEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** Replaces the device's earlier exclusion. */
-    record Excluded(Exclusion exclusion) implements DeviceEvent {}
+    record Excluded(Exclusion exclusion) implements DeviceEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /**
      * An operator has lifted the device's exclusion and its findings.
@@ -35,5 +57,23 @@ public sealed interface DeviceEvent {
         public Readmitted(String device, long atMs) {
             this(device, atMs, null);
         }
+
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
+
+    /** Handles every event, so a new event does not compile until each visitor handles it. */
+    interface Visitor {
+        void on(Found event);
+
+        void on(Audited event);
+
+        void on(Disputed event);
+
+        void on(Excluded event);
+
+        void on(Readmitted event);
     }
 }

@@ -86,22 +86,41 @@ public final class DeviceRecord {
     }
 
     public void apply(DeviceEvent event) {
-        if (event instanceof DeviceEvent.Audited audited) {
-            audited.cleanMs().forEach(this::addCleanAudit);
-            return;
-        } else if (event instanceof DeviceEvent.Found found) {
-            findings.add(found.finding());
-        } else if (event instanceof DeviceEvent.Disputed disputed) {
-            disputesByJob.remove(disputed.dispute().job());
-            disputesByJob.put(disputed.dispute().job(), disputed.dispute());
-        } else if (event instanceof DeviceEvent.Excluded excluded) {
-            exclusions.put(Objects.requireNonNull(excluded.exclusion().device()), excluded.exclusion());
-        } else if (event instanceof DeviceEvent.Readmitted readmitted) {
-            readmit(readmitted.device(), readmitted.atMs());
-            Optional.ofNullable(readmitted.liftedSinceMs())
-                    .ifPresent(sinceMs -> liftedSinceMs.merge(readmitted.device(), sinceMs, Math::max));
+        event.accept(new Effects());
+    }
+
+    private final class Effects implements DeviceEvent.Visitor {
+        @Override
+        public void on(DeviceEvent.Found event) {
+            findings.add(event.finding());
+            updateReport();
         }
-        updateReport();
+
+        @Override
+        public void on(DeviceEvent.Audited event) {
+            event.cleanMs().forEach(DeviceRecord.this::addCleanAudit);
+        }
+
+        @Override
+        public void on(DeviceEvent.Disputed event) {
+            disputesByJob.remove(event.dispute().job());
+            disputesByJob.put(event.dispute().job(), event.dispute());
+            updateReport();
+        }
+
+        @Override
+        public void on(DeviceEvent.Excluded event) {
+            exclusions.put(Objects.requireNonNull(event.exclusion().device()), event.exclusion());
+            updateReport();
+        }
+
+        @Override
+        public void on(DeviceEvent.Readmitted event) {
+            readmit(event.device(), event.atMs());
+            Optional.ofNullable(event.liftedSinceMs())
+                    .ifPresent(sinceMs -> liftedSinceMs.merge(event.device(), sinceMs, Math::max));
+            updateReport();
+        }
     }
 
     private void addCleanAudit(String device, long atMs) {

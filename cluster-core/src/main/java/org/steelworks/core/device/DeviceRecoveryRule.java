@@ -7,7 +7,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.steelworks.core.device.DeviceRecord.Stored;
 
 /**
@@ -23,14 +22,14 @@ public record DeviceRecoveryRule(Stored own, Stored copy) {
     public List<DeviceEvent> events(Predicate<String> jobExists) {
         List<DeviceEvent> events = new ArrayList<>(audits());
         copy.readmittedMs().forEach((device, atMs) -> {
-            if (atMs > own.readmittedMs().getOrDefault(device, -1L) && !hasNewsAfter(device, atMs)) {
+            if (readmissionSince(device, atMs).isEmpty() && !hasNewsAfter(device, atMs)) {
                 earlierLift(device, atMs).ifPresent(ms -> events.add(new DeviceEvent.Readmitted(device, ms)));
                 events.add(new DeviceEvent.Readmitted(
                         device, atMs, copy.liftedSinceMs().get(device)));
             }
         });
         copy.findings().stream()
-                .filter(finding -> own.findings().stream().noneMatch(known -> isSame(known, finding)))
+                .filter(finding -> own.findings().stream().noneMatch(known -> known.isSameVerdict(finding)))
                 .forEach(finding -> events.add(new DeviceEvent.Found(liftedIfReadmitted(finding))));
         copy.exclusions().stream().filter(this::isMissing).forEach(each -> events.add(new DeviceEvent.Excluded(each)));
         copy.disputes().stream()
@@ -43,26 +42,44 @@ public record DeviceRecoveryRule(Stored own, Stored copy) {
 
     /** The devices that the events name, apart from clean audits. */
     public static List<String> devices(List<DeviceEvent> events) {
-        return events.stream()
-                .flatMap(event -> {
-                    if (event instanceof DeviceEvent.Found found) {
-                        return Stream.of(found.finding().worker());
-                    } else if (event instanceof DeviceEvent.Excluded excluded) {
-                        return Stream.ofNullable(excluded.exclusion().worker());
-                    } else if (event instanceof DeviceEvent.Disputed disputed) {
-                        return disputed.dispute().devices().stream();
-                    }
-                    return event instanceof DeviceEvent.Readmitted lifted ? Stream.of(lifted.device()) : Stream.empty();
-                })
-                .toList();
+        List<String> names = new ArrayList<>();
+        events.forEach(event -> event.accept(new Naming(names)));
+        return List.copyOf(names);
+    }
+
+    private record Naming(List<String> names) implements DeviceEvent.Visitor {
+        @Override
+        public void on(DeviceEvent.Found event) {
+            names.add(event.finding().worker());
+        }
+
+        @Override
+        public void on(DeviceEvent.Audited event) {}
+
+        @Override
+        public void on(DeviceEvent.Disputed event) {
+            names.addAll(event.dispute().devices());
+        }
+
+        @Override
+        public void on(DeviceEvent.Excluded event) {
+            Optional.ofNullable(event.exclusion().worker()).ifPresent(names::add);
+        }
+
+        @Override
+        public void on(DeviceEvent.Readmitted event) {
+            names.add(event.device());
+        }
     }
 
     /** An event has one audit of each device, so several audits of a device need several events. */
     private List<DeviceEvent> audits() {
         List<Map<String, Long>> rounds = new ArrayList<>();
         copy.cleanMs().forEach((device, times) -> {
-            long latest = own.cleanMs().getOrDefault(device, List.of()).stream().reduce(-1L, Math::max);
-            List<Long> later = times.stream().filter(time -> time > latest).toList();
+            List<Long> known = own.cleanMs().getOrDefault(device, List.of());
+            List<Long> later = times.stream()
+                    .filter(time -> known.stream().allMatch(knownMs -> time > knownMs))
+                    .toList();
             for (int i = 0; i < later.size(); i++) {
                 if (i == rounds.size()) {
                     rounds.add(new TreeMap<>());
@@ -77,7 +94,8 @@ public record DeviceRecoveryRule(Stored own, Stored copy) {
     private Optional<Long> earlierLift(String device, long lastMs) {
         return copy.findings().stream()
                 .filter(finding -> finding.device().equals(device) && !finding.isOpen() && finding.liftedMs() < lastMs)
-                .filter(finding -> own.findings().stream().anyMatch(known -> known.isOpen() && isSame(known, finding)))
+                .filter(finding ->
+                        own.findings().stream().anyMatch(known -> known.isOpen() && known.isSameVerdict(finding)))
                 .map(Finding::liftedMs)
                 .filter(liftedMs -> !hasNewsAfter(device, liftedMs))
                 .findFirst();
@@ -89,22 +107,23 @@ public record DeviceRecoveryRule(Stored own, Stored copy) {
                 || own.exclusions().stream().anyMatch(known -> device.equals(known.device()) && known.sinceMs() > atMs);
     }
 
-    private static boolean isSame(Finding first, Finding second) {
-        return first.withTimes(0, 0).equals(second.withTimes(0, 0));
+    /** The time of the device's last readmission in the journal, unless that was before {@code sinceMs}. */
+    private Optional<Long> readmissionSince(String device, long sinceMs) {
+        return Optional.ofNullable(own.readmittedMs().get(device)).filter(atMs -> atMs >= sinceMs);
     }
 
     private Finding liftedIfReadmitted(Finding finding) {
-        long readmittedMs = own.readmittedMs().getOrDefault(finding.device(), -1L);
-        return finding.isOpen() && finding.foundMs() <= readmittedMs
-                ? finding.withTimes(finding.cleanMs(), readmittedMs)
-                : finding;
+        return readmissionSince(finding.device(), finding.foundMs())
+                .filter(atMs -> finding.isOpen())
+                .map(atMs -> finding.withTimes(finding.cleanMs(), atMs))
+                .orElse(finding);
     }
 
     private boolean isMissing(Exclusion exclusion) {
         String device = Objects.requireNonNull(exclusion.device());
         return own.exclusions().stream()
                         .noneMatch(known -> device.equals(known.device()) && known.sinceMs() >= exclusion.sinceMs())
-                && own.liftedSinceMs().getOrDefault(device, -1L) != exclusion.sinceMs()
-                && own.readmittedMs().getOrDefault(device, -1L) < exclusion.sinceMs();
+                && !Objects.equals(own.liftedSinceMs().get(device), exclusion.sinceMs())
+                && readmissionSince(device, exclusion.sinceMs()).isEmpty();
     }
 }

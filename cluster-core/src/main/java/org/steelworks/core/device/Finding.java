@@ -47,6 +47,11 @@ public record Finding(
         return new Finding(device, worker, job, reason, proven, foundMs, lastCleanMs, readmittedMs, sharedGpu);
     }
 
+    /** Whether both are copies of one verdict. Their records may know different audits and readmissions. */
+    boolean isSameVerdict(Finding other) {
+        return equals(other.withTimes(cleanMs, liftedMs));
+    }
+
     /** Whether the device did this work after its last clean audit, and before its readmission. */
     boolean doubts(WorkSpan work) {
         return names(work.participant()) && reaches(work) && work.time().untilMs() >= cleanMs;
