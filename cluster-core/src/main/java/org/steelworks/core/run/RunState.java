@@ -39,41 +39,61 @@ record RunState(
     }
 
     RunState apply(RunEvent event) {
-        if (event.fence() < fence || event instanceof RunEvent.StopRequested) {
-            return this;
-        }
-        if (event instanceof RunEvent.Started started) {
+        return event.fence() < fence ? this : event.accept(new NextState());
+    }
+
+    private final class NextState implements RunEvent.Visitor<RunState> {
+        @Override
+        public RunState on(RunEvent.Started event) {
             boolean resumed = ended != null && !ended.completed();
-            return with().fence(started.fence()).ended(resumed ? null : ended).build();
+            return with().fence(event.fence()).ended(resumed ? null : ended).build();
         }
-        if (event instanceof RunEvent.FingerprintTaken taken) {
-            Chapter updated = new Chapter(chapter.number(), chapter.step(), taken.fingerprint(), chapter.differs());
-            return withChapter(updated);
+
+        @Override
+        public RunState on(RunEvent.FingerprintTaken event) {
+            return withChapter(new Chapter(chapter.number(), chapter.step(), event.fingerprint(), chapter.differs()));
         }
-        if (event instanceof RunEvent.ChapterBegun begun) {
-            return with().chapter(begun.chapter())
+
+        @Override
+        public RunState on(RunEvent.ChapterBegun event) {
+            return with().chapter(event.chapter())
                     .rollback(null)
                     .generations(List.of())
                     .build();
         }
-        if (event instanceof RunEvent.GenerationFormed formed) {
+
+        @Override
+        public RunState on(RunEvent.RollbackDecided event) {
+            return withRollback(event);
+        }
+
+        @Override
+        public RunState on(RunEvent.DeviceFound event) {
+            return withFindings(
+                    Stream.concat(findings.stream(), Stream.of(event.finding())).toList());
+        }
+
+        @Override
+        public RunState on(RunEvent.GenerationFormed event) {
             List<FormedGeneration> latest = Stream.concat(
-                            generations.stream(), Stream.of(FormedGeneration.of(formed.plan())))
+                            generations.stream(), Stream.of(FormedGeneration.of(event.plan())))
                     .skip(generations.size() < KEPT_GENERATIONS ? 0 : 1)
                     .toList();
-            return with().plan(formed.plan())
-                    .feed(formed.feed())
+            return with().plan(event.plan())
+                    .feed(event.feed())
                     .generations(latest)
                     .build();
         }
-        if (event instanceof RunEvent.DeviceFound found) {
-            return withFindings(
-                    Stream.concat(findings.stream(), Stream.of(found.finding())).toList());
+
+        @Override
+        public RunState on(RunEvent.StopRequested event) {
+            return RunState.this;
         }
-        if (event instanceof RunEvent.RollbackDecided decided) {
-            return withRollback(decided);
+
+        @Override
+        public RunState on(RunEvent.Ended event) {
+            return withEnded(event);
         }
-        return withEnded((RunEvent.Ended) event);
     }
 
     /** Returns what the run folder holds, together with a journalled verdict that may not have reached it. */
