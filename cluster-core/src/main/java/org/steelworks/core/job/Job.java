@@ -1,9 +1,9 @@
 package org.steelworks.core.job;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.nio.file.Path;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.steelworks.core.generation.Arithmetic;
@@ -33,6 +33,7 @@ import org.steelworks.core.spec.RunKind;
  * @param overtaken see {@link Demand.Run#overtaken}
  * @param home the base of the job's paths. Null in a job of an earlier release, and on the node of a single command
  */
+@RecordBuilder
 public record Job(
         JobId id,
         long order,
@@ -63,7 +64,8 @@ public record Job(
         long place,
         Set<JobId> overtaken,
         JobView.Results results,
-        JobHome home) {
+        JobHome home)
+        implements JobBuilder.With {
 
     /** See {@link RunKind#trains}. */
     @JsonIgnore
@@ -76,7 +78,15 @@ public record Job(
      * stages.
      */
     public boolean countsAsRun() {
-        return RunKind.ofJob(kind) != RunKind.PIPELINE;
+        return !hasStages();
+    }
+
+    /** Whether the job is a pipeline, whose stages run as other jobs. */
+    public boolean hasStages() {
+        return switch (RunKind.ofJob(kind)) {
+            case PIPELINE -> true;
+            case PREPARE, PRETRAIN, SFT, DPO, GRPO, EVAL, VERIFY -> false;
+        };
     }
 
     /** The command for the run of a job that is stopping. */
@@ -86,13 +96,15 @@ public record Job(
 
     /** Whether this job is a pipeline, and the other one runs in a stage's folder. */
     boolean hasStage(Job other) {
-        return RunKind.ofJob(kind) == RunKind.PIPELINE
-                && Path.of(dir).equals(Path.of(other.dir).getParent());
+        return hasStages() && Path.of(dir).equals(Path.of(other.dir).getParent());
     }
 
     /** Whether the job computes on the devices of worker slots, with or without a grant. */
     public boolean needsDevices() {
-        return countsAsRun() && RunKind.ofJob(kind) != RunKind.PREPARE;
+        return switch (RunKind.ofJob(kind)) {
+            case PRETRAIN, SFT, DPO, GRPO, EVAL, VERIFY -> true;
+            case PREPARE, PIPELINE -> false;
+        };
     }
 
     /** Whether the job has succeeded, but its report has failed. */
@@ -102,64 +114,52 @@ public record Job(
     }
 
     public static Job of(JobEvent.Submitted event, long order) {
-        return new Job(
-                new JobId(event.job()),
-                order,
-                event.name(),
-                event.kind(),
-                event.recipe(),
-                event.dir(),
-                event.priority(),
-                JobState.QUEUED,
-                Reason.NONE,
-                0,
-                0,
-                event.minWorkers(),
-                event.maxWorkers(),
-                0,
-                event.steps(),
-                0,
-                event.atMs(),
-                event.atMs(),
-                false,
-                event.owner(),
-                event.inputs(),
-                event.group(),
-                event.ownsFolder(),
-                event.hasAutoKeys(),
-                event.arithmetic(),
-                false,
-                Demand.NO_PLACE,
-                Set.of(),
-                JobView.Results.NONE,
-                event.home());
+        return JobBuilder.builder()
+                .id(new JobId(event.job()))
+                .order(order)
+                .name(event.name())
+                .kind(event.kind())
+                .recipe(event.recipe())
+                .dir(event.dir())
+                .priority(event.priority())
+                .state(JobState.QUEUED)
+                .reason(Reason.NONE)
+                .minWorkers(event.minWorkers())
+                .maxWorkers(event.maxWorkers())
+                .steps(event.steps())
+                .submittedMs(event.atMs())
+                .changedMs(event.atMs())
+                .owner(event.owner())
+                .inputs(event.inputs())
+                .group(event.group())
+                .ownsFolder(event.ownsFolder())
+                .hasAutoKeys(event.hasAutoKeys())
+                .arithmetic(event.arithmetic())
+                .place(Demand.NO_PLACE)
+                .overtaken(Set.of())
+                .results(JobView.Results.NONE)
+                .home(event.home())
+                .build();
     }
 
     Job withState(JobState next, Reason cause, long atMs) {
-        return copyWith(job -> {
-            job.state = next;
-            job.reason = cause;
-            job.changedMs = atMs;
-            job.place = Demand.NO_PLACE;
-            job.overtaken = next.active() ? overtaken : Set.of();
-        });
+        return with().state(next)
+                .reason(cause)
+                .changedMs(atMs)
+                .place(Demand.NO_PLACE)
+                .overtaken(next.active() ? overtaken : Set.of())
+                .build();
     }
 
     Job withProgress(long reachedStep, long nextGeneration) {
-        return copyWith(job -> {
-            job.step = Math.max(step, reachedStep);
-            job.generation = nextGeneration;
-        });
-    }
-
-    /** Returns a copy with this total number of steps, or this job if the total is 0 (unknown). */
-    Job withSteps(long totalSteps) {
-        return totalSteps == 0 ? this : copyWith(job -> job.steps = totalSteps);
+        return with().step(Math.max(step, reachedStep))
+                .generation(nextGeneration)
+                .build();
     }
 
     /** Returns a copy that is queued again. */
     Job resumed(boolean asNewChapter, long atMs) {
-        return withState(JobState.QUEUED, Reason.NONE, atMs).copyWith(job -> job.newChapter = asNewChapter);
+        return withState(JobState.QUEUED, Reason.NONE, atMs).withNewChapter(asNewChapter);
     }
 
     /**
@@ -168,80 +168,61 @@ public record Job(
      */
     Job running(JobEvent.Running event) {
         return withProgress(event.step(), event.generation())
-                .withSteps(event.steps())
+                .withSteps(event.steps() == 0 ? steps : event.steps())
                 .withState(JobState.RUNNING, Reason.NONE, event.atMs())
-                .copyWith(job -> job.newChapter = false);
+                .withNewChapter(false);
     }
 
     Job launched(int nextAttempt, int grantedWorkers, long atMs) {
-        Job launched = withWorkers(grantedWorkers).copyWith(job -> job.attempt = nextAttempt);
+        Job launched = withWorkers(grantedWorkers).withAttempt(nextAttempt);
         return state == JobState.STOPPING ? launched : launched.withState(JobState.STARTING, Reason.NONE, atMs);
     }
 
-    Job withWorkers(int grantedWorkers) {
-        return copyWith(job -> job.workers = grantedWorkers);
-    }
-
     Job scaled(int requestedWorkers) {
-        return copyWith(job -> {
-            job.workers = state.active() ? requestedWorkers : workers;
-            job.minWorkers = Math.min(minWorkers, requestedWorkers);
-            job.maxWorkers = requestedWorkers;
-        });
+        return with().workers(state.active() ? requestedWorkers : workers)
+                .minWorkers(Math.min(minWorkers, requestedWorkers))
+                .maxWorkers(requestedWorkers)
+                .build();
     }
 
     Job revised(JobEvent.Revised event) {
-        return copyWith(job -> {
-            job.recipe = event.recipe();
-            job.hasAutoKeys = true;
-            job.arithmetic = Arithmetic.NEWEST;
-            job.dir = event.dir();
-            job.ownsFolder = ownsFolder && event.dir().equals(dir);
-            job.minWorkers = event.minWorkers();
-            job.maxWorkers = event.maxWorkers();
-        });
+        return with().recipe(event.recipe())
+                .hasAutoKeys(true)
+                .arithmetic(Arithmetic.NEWEST)
+                .dir(event.dir())
+                .ownsFolder(ownsFolder && event.dir().equals(dir))
+                .minWorkers(event.minWorkers())
+                .maxWorkers(event.maxWorkers())
+                .build();
     }
 
     Job moved(JobEvent.Moved event) {
-        return copyWith(job -> {
-            job.dir = event.dir();
-            job.recipe = event.recipe() == null ? recipe : event.recipe();
-            job.inputs = event.inputs();
-            job.home = event.home();
-        });
+        return with().dir(event.dir())
+                .recipe(event.recipe() == null ? recipe : event.recipe())
+                .inputs(event.inputs())
+                .home(event.home())
+                .build();
     }
 
     public JobFolder folder() {
         return new JobFolder(id, Path.of(dir), recipe, RunKind.ofJob(kind), state.ended(), state == JobState.SUCCEEDED);
     }
 
-    Job withPriority(int nextPriority) {
-        return nextPriority == priority
-                ? this
-                : copyWith(job -> {
-                    job.priority = nextPriority;
-                    job.place = Demand.NO_PLACE;
-                });
+    /** A job loses its place in the queue if its priority changes. */
+    Job prioritized(int next) {
+        return next == priority ? this : withPriority(next).withPlace(Demand.NO_PLACE);
     }
 
     Job limited(int maximum) {
         return scaled(maximum).withWorkers(Math.min(workers, maximum));
     }
 
-    Job withExempt(boolean next) {
-        return copyWith(job -> job.exempt = next);
+    Job aheadOf(Stream<JobId> others) {
+        return withOvertaken(others.collect(Collectors.toUnmodifiableSet()));
     }
 
-    Job withPlace(long next) {
-        return copyWith(job -> job.place = next);
-    }
-
-    Job withOvertaken(Stream<JobId> others) {
-        return copyWith(job -> job.overtaken = others.collect(Collectors.toUnmodifiableSet()));
-    }
-
-    Job withResults(JobView.Results next) {
-        return copyWith(job -> job.results = next);
+    Job ended(JobState end, long lastStep, Reason cause, long atMs) {
+        return withProgress(lastStep, generation).withState(end, cause, atMs);
     }
 
     Job paused(JobEvent.Paused event) {
@@ -255,7 +236,7 @@ public record Job(
         if (!event.kept()) {
             return withState(JobState.STOPPED, event.cause(), event.atMs());
         }
-        return state == JobState.QUEUED ? copyWith(job -> job.reason = event.cause()) : this;
+        return state == JobState.QUEUED ? withReason(event.cause()) : this;
     }
 
     @JsonIgnore
@@ -266,68 +247,5 @@ public record Job(
     /** Empty if the owner is unknown. */
     public String ownerName() {
         return owner == null ? "" : owner.name();
-    }
-
-    private Job copyWith(Consumer<Builder> change) {
-        Builder job = new Builder();
-        change.accept(job);
-        return new Job(
-                id,
-                order,
-                name,
-                kind,
-                job.recipe,
-                job.dir,
-                job.priority,
-                job.state,
-                job.reason,
-                job.attempt,
-                job.workers,
-                job.minWorkers,
-                job.maxWorkers,
-                job.step,
-                job.steps,
-                job.generation,
-                submittedMs,
-                job.changedMs,
-                job.newChapter,
-                owner,
-                job.inputs,
-                group,
-                job.ownsFolder,
-                job.hasAutoKeys,
-                job.arithmetic,
-                job.exempt,
-                job.place,
-                job.overtaken,
-                job.results,
-                job.home);
-    }
-
-    /** A mutable copy of the values that events change. */
-    private final class Builder {
-        String recipe = recipe();
-        String dir = dir();
-        int priority = priority();
-        JobState state = state();
-        Reason reason = reason();
-        int attempt = attempt();
-        int workers = workers();
-        int minWorkers = minWorkers();
-        int maxWorkers = maxWorkers();
-        long step = step();
-        long steps = steps();
-        long generation = generation();
-        long changedMs = changedMs();
-        boolean newChapter = newChapter();
-        boolean hasAutoKeys = hasAutoKeys();
-        Arithmetic arithmetic = arithmetic();
-        boolean exempt = exempt();
-        long place = place();
-        Set<JobId> overtaken = overtaken();
-        JobView.Results results = results();
-        JobInputs inputs = inputs();
-        boolean ownsFolder = ownsFolder();
-        JobHome home = home();
     }
 }

@@ -20,6 +20,8 @@ import org.steelworks.core.witness.Recovery;
  * time. Fields may only be added, and their absence must have a defined meaning.
  */
 public sealed interface JobEvent {
+    void accept(Visitor visitor);
+
     long fence();
 
     long atMs();
@@ -35,7 +37,12 @@ public sealed interface JobEvent {
      * @param writesAlive whether it writes {@link Alive}. False if absent
      * @param name the name of the node. Its address if absent
      */
-    record SchedulerStarted(long fence, long atMs, String node, boolean writesAlive, String name) implements JobEvent {}
+    record SchedulerStarted(long fence, long atMs, String node, boolean writesAlive, String name) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /**
      * The journal had gone back, and takes over what a copy knows. See {@code JournalRecoveryRule}.
@@ -46,15 +53,30 @@ public sealed interface JobEvent {
      * @param report absent if the event adds nothing to the last one
      */
     record Recovered(long fence, long atMs, List<JobRecord> jobs, JournalMark mark, long restoredMs, Recovery report)
-            implements JobEvent {}
+            implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** Alerts were acknowledged, or their acknowledgements have ended. Witnesses do not keep them. */
     record Acknowledged(long fence, long atMs, List<Acknowledgement> added, List<Acknowledgement> ended)
-            implements JobEvent {}
+            implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** Written if jobs have run for a while without another event, so that downtime does not count as usage. */
     record Alive(long fence, long atMs) implements JobEvent {
         public static final long INTERVAL_MS = 600_000;
+
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
     }
 
     /**
@@ -148,10 +170,20 @@ public sealed interface JobEvent {
         public Submitted completed(boolean owned, JobHome base, SweepPoint point) {
             return with().ownsFolder(owned).home(base).halving(point).build();
         }
+
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
     }
 
     /** Workers were granted and a run started, the {@code attempt}th of this job. */
-    record Launched(long fence, long atMs, String job, int attempt, int workers) implements JobEvent {}
+    record Launched(long fence, long atMs, String job, int attempt, int workers) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /**
      * Updates the job's count of interrupted start-ups. Written when a start-up begins, pauses or ends; see
@@ -159,7 +191,12 @@ public sealed interface JobEvent {
      *
      * @param unfinished the number of consecutive start-ups that count as interrupted if the scheduler terminates now
      */
-    record StartsCounted(long fence, long atMs, String job, int unfinished) implements JobEvent {}
+    record StartsCounted(long fence, long atMs, String job, int unfinished) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /**
      * The run reported its first stable step.
@@ -167,7 +204,12 @@ public sealed interface JobEvent {
      * @param steps the total steps if the run computed them, as preprocessing does after planning, or 0 to keep the
      *     submitted value
      */
-    record Running(long fence, long atMs, String job, long step, long generation, long steps) implements JobEvent {}
+    record Running(long fence, long atMs, String job, long step, long generation, long steps) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /**
      * The run formed a generation or was rolled back.
@@ -175,11 +217,26 @@ public sealed interface JobEvent {
      * @param lostSteps the total steps that the job has lost in rollbacks
      */
     record Regrouped(long fence, long atMs, String job, long generation, int workers, long lostSteps)
-            implements JobEvent {}
+            implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
-    record StopAsked(long fence, long atMs, String job) implements JobEvent {}
+    record StopAsked(long fence, long atMs, String job) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
-    record Stopped(long fence, long atMs, String job, long step) implements JobEvent {}
+    record Stopped(long fence, long atMs, String job, long step) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /**
      * The job failed.
@@ -195,6 +252,11 @@ public sealed interface JobEvent {
         public static Failed of(long fence, long atMs, String job, long step, Reason cause) {
             return new Failed(fence, atMs, job, step, cause.english(), cause);
         }
+
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
     }
 
     /** @param caveat see {@link RunUpdate.Finished}; absent in older journals */
@@ -202,10 +264,20 @@ public sealed interface JobEvent {
         public Succeeded {
             caveat = caveat == null ? Reason.NONE : caveat;
         }
+
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
     }
 
     /** The job's node shut down before the job ended. The job stays stopped until it is resumed. */
-    record Interrupted(long fence, long atMs, String job) implements JobEvent {}
+    record Interrupted(long fence, long atMs, String job) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /**
      * The job's recipe was revised. Workers, checkpoints or folders changed, but no hyperparameters.
@@ -213,7 +285,12 @@ public sealed interface JobEvent {
      * @param recipe the resolved recipe text
      */
     record Revised(long fence, long atMs, String job, String recipe, String dir, int minWorkers, int maxWorkers)
-            implements JobEvent {}
+            implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /**
      * The cluster's folder is at another place than the job's record says, or the record names none.
@@ -222,14 +299,24 @@ public sealed interface JobEvent {
      * @param home absent if the job was deleted
      */
     record Moved(long fence, long atMs, String job, String dir, String recipe, JobInputs inputs, JobHome home)
-            implements JobEvent {}
+            implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /**
      * An ended job was resumed.
      *
      * @param newChapter whether it may use workers with a different fingerprint. False if absent
      */
-    record Resumed(long fence, long atMs, String job, boolean newChapter) implements JobEvent {}
+    record Resumed(long fence, long atMs, String job, boolean newChapter) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /**
      * The job was deleted. Its ID is not reused.
@@ -241,60 +328,237 @@ public sealed interface JobEvent {
         public Deleted {
             kept = kept == null ? List.of() : List.copyOf(kept);
         }
+
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
     }
 
-    record PriorityChanged(long fence, long atMs, String job, int priority) implements JobEvent {}
+    record PriorityChanged(long fence, long atMs, String job, int priority) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** A run below its maximum size was granted workers that joined or became free. */
-    record Widened(long fence, long atMs, String job, int workers) implements JobEvent {}
+    record Widened(long fence, long atMs, String job, int workers) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** The scheduler took workers from a run. Its maximum is unchanged. */
-    record Narrowed(long fence, long atMs, String job, int workers) implements JobEvent {}
+    record Narrowed(long fence, long atMs, String job, int workers) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** The run has saved and ended for another job, and the job is queued again. */
-    record Paused(long fence, long atMs, String job, long step, Reason cause) implements JobEvent {}
+    record Paused(long fence, long atMs, String job, long step, Reason cause) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** The job has reached a round of its sweep, and waits for the verdict. It follows {@link Paused} in one write. */
-    record Scored(long fence, long atMs, String job, double cost) implements JobEvent {}
+    record Scored(long fence, long atMs, String job, double cost) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** A round of the job's sweep has kept the job, or has stopped it. */
-    record Judged(long fence, long atMs, String job, boolean kept, Reason cause) implements JobEvent {}
+    record Judged(long fence, long atMs, String job, boolean kept, Reason cause) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** The job became first in the queue, and keeps that place until it starts. */
-    record Placed(long fence, long atMs, String job) implements JobEvent {}
+    record Placed(long fence, long atMs, String job) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** The job started before these jobs, which were ahead of it. */
-    record Overtook(long fence, long atMs, String job, List<String> others) implements JobEvent {}
+    record Overtook(long fence, long atMs, String job, List<String> others) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** The scheduler gives the job's run only workers of this kind. */
-    record KindChosen(long fence, long atMs, String job, DeviceKind kind) implements JobEvent {}
+    record KindChosen(long fence, long atMs, String job, DeviceKind kind) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** A copy of the kind in the job's fingerprint, as its run has reported it. */
-    record KindFound(long fence, long atMs, String job, DeviceKind kind) implements JobEvent {}
+    record KindFound(long fence, long atMs, String job, DeviceKind kind) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
-    record Exempted(long fence, long atMs, String job, boolean exempt) implements JobEvent {}
+    record Exempted(long fence, long atMs, String job, boolean exempt) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** The job's total running time is limited. The time counts from its first such event on. */
-    record TimeLimited(long fence, long atMs, String job, long seconds) implements JobEvent {}
+    record TimeLimited(long fence, long atMs, String job, long seconds) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** A job with a time limit still runs. See {@link RunningTime}. */
-    record TimeCounted(long fence, long atMs, String job) implements JobEvent {}
+    record TimeCounted(long fence, long atMs, String job) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** Like {@link StopAsked}, because the time limit of the job or of its pipeline is used up. */
-    record TimeRanOut(long fence, long atMs, String job, Reason cause) implements JobEvent {}
+    record TimeRanOut(long fence, long atMs, String job, Reason cause) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** The cluster's record of devices has changed. */
-    record DevicesChanged(long fence, long atMs, DeviceEvent change) implements JobEvent {}
+    record DevicesChanged(long fence, long atMs, DeviceEvent change) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** A copy of what the job's folder says about its newest step. */
-    record Assessed(long fence, long atMs, String job, Trust trust) implements JobEvent {}
+    record Assessed(long fence, long atMs, String job, Trust trust) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** The figures with which a run ended. */
-    record Measured(long fence, long atMs, String job, JobView.Results results) implements JobEvent {}
+    record Measured(long fence, long atMs, String job, JobView.Results results) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** A different maximum was requested. Unlike {@link Scaled}, this grants no worker. */
-    record Limited(long fence, long atMs, String job, int workers) implements JobEvent {}
+    record Limited(long fence, long atMs, String job, int workers) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
 
     /** A different number of workers was requested. */
-    record Scaled(long fence, long atMs, String job, int workers) implements JobEvent {}
+    record Scaled(long fence, long atMs, String job, int workers) implements JobEvent {
+        @Override
+        public void accept(Visitor visitor) {
+            visitor.on(this);
+        }
+    }
+
+    /** Handles every event, so a new event does not compile until each visitor handles it. */
+    interface Visitor {
+        void on(SchedulerStarted event);
+
+        void on(Recovered event);
+
+        void on(Acknowledged event);
+
+        void on(Alive event);
+
+        void on(Submitted event);
+
+        void on(Launched event);
+
+        void on(StartsCounted event);
+
+        void on(Running event);
+
+        void on(Regrouped event);
+
+        void on(StopAsked event);
+
+        void on(Stopped event);
+
+        void on(Failed event);
+
+        void on(Succeeded event);
+
+        void on(Interrupted event);
+
+        void on(Revised event);
+
+        void on(Moved event);
+
+        void on(Resumed event);
+
+        void on(Deleted event);
+
+        void on(PriorityChanged event);
+
+        void on(Widened event);
+
+        void on(Narrowed event);
+
+        void on(Paused event);
+
+        void on(Scored event);
+
+        void on(Judged event);
+
+        void on(Placed event);
+
+        void on(Overtook event);
+
+        void on(KindChosen event);
+
+        void on(KindFound event);
+
+        void on(Exempted event);
+
+        void on(TimeLimited event);
+
+        void on(TimeCounted event);
+
+        void on(TimeRanOut event);
+
+        void on(DevicesChanged event);
+
+        void on(Assessed event);
+
+        void on(Measured event);
+
+        void on(Limited event);
+
+        void on(Scaled event);
+    }
 }

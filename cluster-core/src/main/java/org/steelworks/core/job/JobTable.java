@@ -9,9 +9,12 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -35,48 +38,65 @@ import org.steelworks.core.witness.JournalMark;
 import org.steelworks.core.witness.Recovery;
 
 /**
- * All jobs, rebuilt from the journal. An event with a fencing number below the highest one seen comes from a superseded
- * scheduler, so it is counted and ignored.
+ * The state that the job journal describes: all jobs, the record of devices, and which scheduler wrote last. It changes
+ * only through {@link #apply}, so a replay, or a snapshot and the later events, gives the same table. It is not
+ * thread-safe: the journal's actor builds it, and then hands it to the scheduler's actor.
+ *
+ * <p>An event with a fencing number below the highest one seen comes from a superseded scheduler, so it is counted and
+ * ignored. Every other event advances the journal's clock. That clock is the version of each {@link JobRecord} that the
+ * event changes, by which witnesses tell the newer of two copies. A journal with a gap may name a job that the table
+ * lacks, and such an event creates no job.
  */
 public final class JobTable {
     /** The job and request that an idempotency key was used for. */
     public record Submission(JobId job, String requestDigest) {}
 
+    /** What the journal knows of a job besides its {@link Job}. A field is null until an event sets it. */
+    private static final class Details {
+        String clientKey;
+        JobEvent.Regrouped generation;
+        Integer unfinishedStarts;
+        Trust trust;
+        DeviceKind chosenKind;
+        DeviceKind ownKind;
+        JobRecord.Result result;
+        /** Whether the job had succeeded and was resumed, until its first step. */
+        boolean repair;
+    }
+
     private static final Pattern JOB_ID_PATTERN = Pattern.compile("[a-z]+-(\\d{4,18})");
 
+    // The parts of each job's record
     private final Map<JobId, Job> jobs = new LinkedHashMap<>();
-    private final Map<String, Submission> submissions = new HashMap<>();
-    private final Map<JobId, JobEvent.Regrouped> latestGenerations = new HashMap<>();
-    private final Map<JobId, Integer> unfinishedStarts = new HashMap<>();
-    private final Map<JobId, String> clientKeys = new HashMap<>();
+    private final Map<JobId, Details> details = new HashMap<>();
+    /** Only jobs with a time limit. */
+    private final Map<JobId, RunningTime> times = new HashMap<>();
+
     private final Map<JobId, JobRecord.Deletion> deletions = new HashMap<>();
-    private final Map<JobId, JobRecord.Result> results = new HashMap<>();
-    /** The version of each job's record, including deleted jobs. */
     private final Map<String, Long> versions = new HashMap<>();
+    private final WorkerHours workerHours = new WorkerHours();
+    private final Contests contests = new Contests();
+
+    // Indexes of the records
+    private final Map<String, Submission> submissions = new HashMap<>();
+    private final Set<JobId> overtakers = new HashSet<>();
     /** The keys of the facts that have changed since {@link #takeChanged}. */
     private final Set<String> changed = new LinkedHashSet<>();
 
-    private final Set<JobId> overtakers = new HashSet<>();
-    private final WorkerHours workerHours = new WorkerHours();
+    // The cluster
     private final DeviceRecord devices = new DeviceRecord();
-    private final Contests contests = new Contests();
-    private final Map<JobId, Trust> trust = new HashMap<>();
-    private final Map<JobId, DeviceKind> chosenKinds = new HashMap<>();
-    private final Map<JobId, DeviceKind> ownKinds = new HashMap<>();
-    private final Map<JobId, RunningTime> times = new HashMap<>();
-    /** The jobs that had succeeded and were resumed, until their first step. */
-    private final Set<JobId> repairs = new HashSet<>();
-
-    private JournalMark mark = JournalMark.EMPTY;
     private long devicesVersion;
+    private List<Acknowledgement> acknowledgements = List.of();
+
+    // The journal and its writer
+    private JournalMark mark = JournalMark.EMPTY;
     private long restoredMs;
     private Recovery recovery;
-    private List<Acknowledgement> acknowledgements = List.of();
-    private String schedulerName = "";
-    private boolean expectsAlive;
     private long fence;
     private long fencedEvents;
+    private String schedulerName = "";
     private String schedulerAddress = "";
+    private boolean expectsAlive;
 
     public long fence() {
         return fence;
@@ -146,29 +166,30 @@ public final class JobTable {
     }
 
     public Trust trust(JobId id) {
-        return trust.getOrDefault(id, Trust.UNKNOWN);
+        return Objects.requireNonNullElse(detailsOf(id).trust, Trust.UNKNOWN);
     }
 
     /** See {@link JobEvent.KindChosen}. */
     public DeviceKind chosenKind(JobId id, DeviceKind otherwise) {
-        return chosenKinds.getOrDefault(id, otherwise);
+        DeviceKind chosen = detailsOf(id).chosenKind;
+        return chosen == null ? otherwise : chosen;
     }
 
     /** See {@link JobEvent.KindFound}. Null if no run of the job has reported one. */
     public DeviceKind ownKind(JobId id) {
-        return ownKinds.get(id);
+        return detailsOf(id).ownKind;
     }
 
     /** The own kind of the last job in a folder, or {@link DeviceKind#ANY}. */
     public DeviceKind kindOfFolder(String folder) {
         return jobs.values().stream()
-                .filter(job -> job.dir().equals(folder) && ownKinds.containsKey(job.id()))
-                .map(job -> ownKinds.get(job.id()))
+                .filter(job -> job.dir().equals(folder) && ownKind(job.id()) != null)
+                .map(job -> ownKind(job.id()))
                 .reduce(DeviceKind.ANY, (earlier, later) -> later);
     }
 
     public boolean isRepair(JobId id) {
-        return repairs.contains(id);
+        return detailsOf(id).repair;
     }
 
     /** Null if the job has no time limit. */
@@ -202,12 +223,12 @@ public final class JobTable {
 
     /** The newest generation of a job, or null if the journal has none. */
     public JobEvent.Regrouped latestGeneration(JobId id) {
-        return latestGenerations.get(id);
+        return detailsOf(id).generation;
     }
 
     /** See {@link JobEvent.StartsCounted}. */
     public int unfinishedStarts(JobId id) {
-        return unfinishedStarts.getOrDefault(id, 0);
+        return Objects.requireNonNullElse(detailsOf(id).unfinishedStarts, 0);
     }
 
     /** Returns the submission made with an idempotency key, or null. */
@@ -257,184 +278,7 @@ public final class JobTable {
                 .orElseThrow();
     }
 
-    public JobTable apply(JobEvent event) {
-        if (event.fence() < fence) {
-            fencedEvents++;
-            return this;
-        }
-        fence = event.fence();
-        changed.add(Fact.MARK);
-        if (event instanceof JobEvent.SchedulerStarted started) {
-            applyStart(started);
-            return this;
-        }
-        mark = mark.advance(event.atMs());
-        if (event instanceof JobEvent.Recovered recovered) {
-            applyRecovery(recovered);
-            return this;
-        }
-        if (event instanceof JobEvent.Acknowledged change) {
-            acknowledgements = Acknowledgement.change(acknowledgements, change.added(), change.ended());
-            return this;
-        }
-        if (event instanceof JobEvent.Submitted || (!event.job().isEmpty() && find(new JobId(event.job())) != null)) {
-            touch(event.job(), mark.clock() + (event instanceof JobEvent.Deleted ? JobRecord.DELETED : 0));
-            applyResult(event);
-        }
-        applyDeviceEvent(event);
-        applyTimeEvent(event);
-        if (event instanceof JobEvent.Submitted accepted) {
-            mark = mark.withLastOrder(Math.max(mark.lastOrder() + 1, order(new JobId(accepted.job()))));
-            add(Job.of(accepted, mark.lastOrder()), accepted.clientKey(), accepted.requestDigest());
-        } else if (event instanceof JobEvent.Deleted deleted) {
-            Optional.ofNullable(find(new JobId(deleted.job())))
-                    .ifPresent(job -> delete(
-                            job.id(),
-                            new JobRecord.Deletion(
-                                    job.submittedMs(),
-                                    job.dir(),
-                                    job.ownerName(),
-                                    deleted.files(),
-                                    schedulerName,
-                                    deleted.kept(),
-                                    // A withdrawn submission is repeated, so its sweep must wait for it.
-                                    job.state().ended() ? contests.remains(job.id(), mark.lastOrder()) : null)));
-        } else if (event instanceof JobEvent.Launched launched) {
-            replace(launched.job(), job -> job.launched(launched.attempt(), launched.workers(), launched.atMs()));
-        } else if (event instanceof JobEvent.StartsCounted counted) {
-            unfinishedStarts.put(new JobId(counted.job()), counted.unfinished());
-        } else if (event instanceof JobEvent.Running running) {
-            replace(running.job(), job -> job.running(running));
-        } else if (event instanceof JobEvent.Regrouped latestGeneration) {
-            latestGenerations.put(new JobId(latestGeneration.job()), latestGeneration);
-            Optional.ofNullable(find(new JobId(latestGeneration.job())))
-                    .filter(job -> job.state().active() && latestGeneration.workers() > 0)
-                    .ifPresent(job -> countWorkers(job, latestGeneration.workers()));
-        } else if (event instanceof JobEvent.StopAsked stopRequest) {
-            replace(
-                    stopRequest.job(),
-                    job -> job.withState(JobState.STOPPING, stoppingReason(job), stopRequest.atMs()));
-        } else if (event instanceof JobEvent.Interrupted interrupted) {
-            replace(
-                    interrupted.job(),
-                    job -> job.withState(JobState.STOPPED, ReasonCode.INTERRUPTED.of(), interrupted.atMs()));
-        } else if (event instanceof JobEvent.Revised revised) {
-            replace(revised.job(), job -> job.revised(revised));
-        } else if (event instanceof JobEvent.Moved moved) {
-            applyMove(moved);
-        } else if (event instanceof JobEvent.Resumed resumed) {
-            unfinishedStarts.remove(new JobId(resumed.job()));
-            replace(resumed.job(), job -> job.resumed(resumed.newChapter(), resumed.atMs()));
-        } else if (event instanceof JobEvent.PriorityChanged priority) {
-            replace(priority.job(), job -> job.withPriority(priority.priority()));
-        } else if (event instanceof JobEvent.Scaled scaled) {
-            replace(scaled.job(), job -> job.scaled(scaled.workers()));
-        } else if (event instanceof JobEvent.Widened widened) {
-            replace(widened.job(), job -> job.withWorkers(widened.workers()));
-        } else {
-            applySharingEvent(event);
-        }
-        applyHalvingEvent(event);
-        return this;
-    }
-
-    /** Only the end of its node stops a point without taking it out of its sweep. */
-    private void applyHalvingEvent(JobEvent event) {
-        Job job = event.job().isEmpty() ? null : find(new JobId(event.job()));
-        if (job == null) {
-            return;
-        }
-        if (event instanceof JobEvent.Submitted submitted && submitted.halving() != null) {
-            contests.put(job.id(), job.group(), job.order(), Contender.of(submitted.halving()));
-        } else if (event instanceof JobEvent.Scored scored) {
-            contests.change(job.id(), contender -> contender.scored(scored.cost()));
-        } else if (event instanceof JobEvent.Judged judged) {
-            contests.change(job.id(), contender -> contender.judged(judged.kept()));
-            replace(event.job(), before -> before.judged(judged));
-        } else if (job.state() == JobState.FAILED) {
-            contests.change(job.id(), Contender::failed);
-        } else if ((job.state().ended() || job.state() == JobState.STOPPING)
-                && !job.reason().is(ReasonCode.INTERRUPTED)) {
-            contests.change(job.id(), Contender::left);
-        }
-    }
-
-    private void applyMove(JobEvent.Moved moved) {
-        replace(moved.job(), job -> job.moved(moved));
-        if (deletions.computeIfPresent(new JobId(moved.job()), (id, deletion) -> deletion.in(moved.dir())) != null) {
-            touch(moved.job(), mark.clock() + JobRecord.DELETED);
-        }
-    }
-
-    private void applyStart(JobEvent.SchedulerStarted started) {
-        if (expectsAlive) {
-            skipDowntime(lastEventMs(), started.atMs());
-        }
-        mark = mark.begin(started.fence(), started.atMs()).advance(started.atMs());
-        expectsAlive = started.writesAlive();
-        schedulerAddress = started.node() == null ? "" : started.node();
-        schedulerName = started.name() == null ? schedulerAddress : started.name();
-    }
-
-    private void skipDowntime(long lastEventMs, long startedMs) {
-        if (lastEventMs + JobEvent.Alive.INTERVAL_MS < startedMs) {
-            workerHours.skip(lastEventMs + JobEvent.Alive.INTERVAL_MS, startedMs);
-        }
-    }
-
-    private void touch(String job, long version) {
-        versions.put(job, version);
-        changed.add(job);
-    }
-
-    private void add(Job job, String clientKey, String requestDigest) {
-        jobs.put(job.id(), job);
-        if (clientKey != null) {
-            submissions.put(clientKey, new Submission(job.id(), requestDigest));
-            clientKeys.put(job.id(), clientKey);
-        }
-    }
-
-    private void delete(JobId id, JobRecord.Deletion deletion) {
-        forgetDetails(id);
-        jobs.remove(id);
-        devices.forgetJob(id.value());
-        deletions.put(id, deletion);
-        if (deletion.halving() != null) {
-            contests.putDeleted(id, deletion.halving());
-        }
-    }
-
-    private void forgetDetails(JobId id) {
-        Stream.of(trust, chosenKinds, ownKinds, latestGenerations, unfinishedStarts, results, times)
-                .forEach(details -> details.remove(id));
-        contests.forget(id);
-        overtakers.remove(id);
-        repairs.remove(id);
-        submissions.computeIfPresent(
-                clientKeys.remove(id), (key, submission) -> submission.job().equals(id) ? null : submission);
-    }
-
-    /** A job that is stopped in the queue has saved nothing. */
-    private void applyResult(JobEvent event) {
-        Job job = find(new JobId(event.job()));
-        if (event instanceof JobEvent.Launched) {
-            results.remove(job.id());
-        } else if (job != null && job.isTraining() && job.state().active() && savedStep(event) > 0) {
-            results.put(job.id(), new JobRecord.Result(savedStep(event), schedulerName));
-        }
-    }
-
-    private static long savedStep(JobEvent event) {
-        if (event instanceof JobEvent.Succeeded succeeded) {
-            return succeeded.step();
-        } else if (event instanceof JobEvent.Stopped stopped) {
-            return stopped.step();
-        }
-        return event instanceof JobEvent.Paused paused && !FolderCheck.isObstacle(paused.cause()) ? paused.step() : 0;
-    }
-
-    // ---- records
+    // ---- records and snapshots
 
     /** Returns null if no job has had this id. */
     public JobRecord record(String job) {
@@ -442,21 +286,22 @@ public final class JobTable {
             return null;
         }
         JobId id = new JobId(job);
-        Submission submission = submission(clientKeys.get(id));
+        Details known = detailsOf(id);
+        Submission submission = submission(known.clientKey);
         JobRecord.Live live = find(id) == null
                 ? null
                 : new JobRecord.Live(
                         find(id),
-                        clientKeys.get(id),
+                        known.clientKey,
                         submission == null ? null : submission.requestDigest(),
-                        latestGenerations.get(id),
-                        unfinishedStarts.get(id),
-                        trust.get(id),
-                        chosenKinds.get(id),
-                        ownKinds.get(id),
-                        repairs.contains(id),
+                        known.generation,
+                        known.unfinishedStarts,
+                        known.trust,
+                        known.chosenKind,
+                        known.ownKind,
+                        known.repair,
                         times.get(id),
-                        results.get(id),
+                        known.result,
                         contests.find(id));
         return new JobRecord(job, versions.get(job), live, deletions.get(id), workerHours.account(id));
     }
@@ -466,18 +311,6 @@ public final class JobTable {
         return Stream.concat(jobs.keySet().stream(), deletions.keySet().stream())
                 .map(id -> record(id.value()))
                 .toList();
-    }
-
-    private void applyRecovery(JobEvent.Recovered event) {
-        restore(event.jobs());
-        if (event.mark() != null) {
-            if (event.mark().term().lastEventMs() > mark.earlierEventMs()) {
-                skipDowntime(event.mark().term().lastEventMs(), mark.term().startedMs());
-            }
-            mark = mark.adopt(event.mark());
-        }
-        restoredMs = Math.max(restoredMs, event.restoredMs());
-        recovery = event.report() == null ? recovery : event.report();
     }
 
     private void restore(List<JobRecord> records) {
@@ -503,18 +336,17 @@ public final class JobTable {
         }
         forgetDetails(id);
         add(live.job(), live.clientKey(), live.requestDigest());
-        latestGenerations.compute(id, (key, none) -> live.generation());
-        unfinishedStarts.compute(id, (key, none) -> live.unfinishedStarts());
-        trust.compute(id, (key, none) -> live.trust());
-        chosenKinds.compute(id, (key, none) -> live.chosenKind());
-        ownKinds.compute(id, (key, none) -> live.ownKind());
-        results.compute(id, (key, none) -> live.result());
+        Details known = detailsToChange(id);
+        known.generation = live.generation();
+        known.unfinishedStarts = live.unfinishedStarts();
+        known.trust = live.trust();
+        known.chosenKind = live.chosenKind();
+        known.ownKind = live.ownKind();
+        known.result = live.result();
+        known.repair = live.repair();
         times.compute(id, (key, none) -> live.time());
         if (live.contender() != null) {
             contests.put(id, live.job().group(), live.job().order(), live.contender());
-        }
-        if (live.repair()) {
-            repairs.add(id);
         }
         if (!live.job().overtaken().isEmpty()) {
             overtakers.add(id);
@@ -557,80 +389,343 @@ public final class JobTable {
 
     // ---- events
 
-    private void applyDeviceEvent(JobEvent event) {
-        if (event instanceof JobEvent.DevicesChanged devicesChanged) {
-            devices.apply(devicesChanged.change());
+    public JobTable apply(JobEvent event) {
+        if (event.fence() < fence) {
+            fencedEvents++;
+            return this;
+        }
+        fence = event.fence();
+        changed.add(Fact.MARK);
+        Effects effects = new Effects(mark);
+        mark = mark.advance(event.atMs());
+        if (jobOf(event) != null) {
+            touch(event.job(), mark.clock());
+        }
+        event.accept(effects);
+        return this;
+    }
+
+    /** What each event changes, after {@link #apply} has advanced the clock and the version of the event's job. */
+    private final class Effects implements JobEvent.Visitor {
+        private final JournalMark markBefore;
+
+        Effects(JournalMark markBefore) {
+            this.markBefore = markBefore;
+        }
+
+        @Override
+        public void on(JobEvent.SchedulerStarted event) {
+            if (expectsAlive) {
+                skipDowntime(markBefore.term().lastEventMs(), event.atMs());
+            }
+            mark = markBefore.begin(event.fence(), event.atMs()).advance(event.atMs());
+            expectsAlive = event.writesAlive();
+            schedulerAddress = event.node() == null ? "" : event.node();
+            schedulerName = event.name() == null ? schedulerAddress : event.name();
+        }
+
+        @Override
+        public void on(JobEvent.Recovered event) {
+            restore(event.jobs());
+            if (event.mark() != null) {
+                if (event.mark().term().lastEventMs() > mark.earlierEventMs()) {
+                    skipDowntime(event.mark().term().lastEventMs(), mark.term().startedMs());
+                }
+                mark = mark.adopt(event.mark());
+            }
+            restoredMs = Math.max(restoredMs, event.restoredMs());
+            recovery = event.report() == null ? recovery : event.report();
+        }
+
+        @Override
+        public void on(JobEvent.Alive event) {
+            // It only advances the clock.
+        }
+
+        @Override
+        public void on(JobEvent.Acknowledged event) {
+            acknowledgements = Acknowledgement.change(acknowledgements, event.added(), event.ended());
+        }
+
+        @Override
+        public void on(JobEvent.DevicesChanged event) {
+            devices.apply(event.change());
             devicesVersion = mark.clock();
             changed.add(Fact.DEVICES);
-        } else if (event instanceof JobEvent.KindChosen chosen) {
-            chosenKinds.put(new JobId(chosen.job()), chosen.kind());
-        } else if (event instanceof JobEvent.KindFound found) {
-            ownKinds.put(new JobId(found.job()), found.kind());
-        } else if (event instanceof JobEvent.Assessed assessed && find(new JobId(assessed.job())) != null) {
-            JobId id = new JobId(assessed.job());
-            // Only a new doubt counts, so that a point that cannot be repaired does not start for ever.
-            if (Contender.voidsScore(assessed.trust()) && !Contender.voidsScore(trust(id))) {
-                contests.change(id, Contender::unscored);
+        }
+
+        @Override
+        public void on(JobEvent.Submitted event) {
+            touch(event.job(), mark.clock());
+            mark = mark.withLastOrder(Math.max(mark.lastOrder() + 1, order(new JobId(event.job()))));
+            Job job = Job.of(event, mark.lastOrder());
+            add(job, event.clientKey(), event.requestDigest());
+            if (event.halving() != null) {
+                contests.put(job.id(), job.group(), job.order(), Contender.of(event.halving()));
             }
-            trust.put(id, assessed.trust());
-        } else if (event instanceof JobEvent.Resumed resumed) {
-            Optional.ofNullable(find(new JobId(resumed.job())))
-                    .filter(job -> job.state() == JobState.SUCCEEDED)
-                    .filter(job -> !job.lacksReport() || trust(job.id()).hasStepsToRepeat())
-                    .ifPresent(job -> repairs.add(job.id()));
-        } else if (event instanceof JobEvent.Running running) {
-            repairs.remove(new JobId(running.job()));
         }
-    }
 
-    private void applyTimeEvent(JobEvent event) {
-        if (event instanceof JobEvent.TimeLimited limited && find(new JobId(event.job())) != null) {
-            JobId id = new JobId(event.job());
-            times.putIfAbsent(id, new RunningTime(limited.seconds(), 0, event.atMs(), false));
-            countTime(find(id));
-            times.put(id, times.get(id).withLimit(limited.seconds()));
-        } else if (event instanceof JobEvent.TimeCounted) {
-            Optional.ofNullable(find(new JobId(event.job()))).ifPresent(this::countTime);
-        } else if (event instanceof JobEvent.TimeRanOut out) {
-            replace(
-                    out.job(),
-                    job -> job.withState(JobState.STOPPING, out.cause().withDetail(stoppingReason(job)), out.atMs()));
+        @Override
+        public void on(JobEvent.Deleted event) {
+            Job job = jobOf(event);
+            if (job == null) {
+                return;
+            }
+            touch(event.job(), mark.clock() + JobRecord.DELETED);
+            // A withdrawn submission is repeated, so its sweep must wait for it.
+            Contests.Entry halving = job.state().ended() ? contests.remains(job.id(), mark.lastOrder()) : null;
+            delete(
+                    job.id(),
+                    new JobRecord.Deletion(
+                            job.submittedMs(),
+                            job.dir(),
+                            job.ownerName(),
+                            event.files(),
+                            schedulerName,
+                            event.kept(),
+                            halving));
         }
-    }
 
-    /** A pipeline's time runs only while that of a stage would. */
-    private void countTime(Job job) {
-        if (times.containsKey(job.id())) {
-            boolean runs = job.state().active()
-                    && (RunKind.ofJob(job.kind()) != RunKind.PIPELINE
-                            || !activeStages(job).isEmpty());
-            times.put(job.id(), times.get(job.id()).counted(lastEventMs(), runs));
-            touch(job.id().value(), mark.clock());
+        @Override
+        public void on(JobEvent.Moved event) {
+            changeJob(event, job -> job.moved(event));
+            if (deletions.computeIfPresent(new JobId(event.job()), (id, deletion) -> deletion.in(event.dir()))
+                    != null) {
+                touch(event.job(), mark.clock() + JobRecord.DELETED);
+            }
         }
-    }
 
-    private void applySharingEvent(JobEvent event) {
-        if (event instanceof JobEvent.Narrowed narrowed) {
-            replace(narrowed.job(), job -> job.withWorkers(narrowed.workers()));
-        } else if (event instanceof JobEvent.Limited limited) {
-            replace(limited.job(), job -> job.limited(limited.workers()));
-        } else if (event instanceof JobEvent.Paused paused) {
-            unfinishedStarts.remove(new JobId(paused.job()));
-            replace(paused.job(), job -> job.paused(paused));
-        } else if (event instanceof JobEvent.Placed placed) {
+        @Override
+        public void on(JobEvent.Revised event) {
+            changeJob(event, job -> job.revised(event));
+        }
+
+        @Override
+        public void on(JobEvent.Launched event) {
+            detailsToChange(new JobId(event.job())).result = null;
+            changeJob(event, job -> job.launched(event.attempt(), event.workers(), event.atMs()));
+        }
+
+        @Override
+        public void on(JobEvent.StartsCounted event) {
+            changeDetails(event, known -> known.unfinishedStarts = event.unfinished());
+        }
+
+        @Override
+        public void on(JobEvent.Running event) {
+            detailsToChange(new JobId(event.job())).repair = false;
+            changeJob(event, job -> job.running(event));
+        }
+
+        @Override
+        public void on(JobEvent.Regrouped event) {
+            Job job = jobOf(event);
+            if (job != null && job.state().active() && event.workers() > 0) {
+                countWorkers(job, event.workers());
+            }
+            changeDetails(event, known -> known.generation = event);
+        }
+
+        @Override
+        public void on(JobEvent.StopAsked event) {
+            changeJob(event, job -> job.withState(JobState.STOPPING, stoppingReason(job), event.atMs()));
+        }
+
+        @Override
+        public void on(JobEvent.Stopped event) {
+            noteCheckpoint(event, event.step());
+            changeJob(
+                    event,
+                    job -> job.ended(
+                            JobState.STOPPED,
+                            event.step(),
+                            RunCommand.causeOf(job.stopCommand(), ReasonCode.STOPPED.of()),
+                            event.atMs()));
+        }
+
+        @Override
+        public void on(JobEvent.Failed event) {
+            changeJob(event, job -> job.ended(JobState.FAILED, event.step(), event.cause(), event.atMs()));
+        }
+
+        @Override
+        public void on(JobEvent.Succeeded event) {
+            noteCheckpoint(event, event.step());
+            changeJob(event, job -> job.ended(JobState.SUCCEEDED, event.step(), event.caveat(), event.atMs()));
+        }
+
+        @Override
+        public void on(JobEvent.Interrupted event) {
+            changeJob(event, job -> job.withState(JobState.STOPPED, ReasonCode.INTERRUPTED.of(), event.atMs()));
+        }
+
+        @Override
+        public void on(JobEvent.Paused event) {
+            noteCheckpoint(event, FolderCheck.isObstacle(event.cause()) ? 0 : event.step());
+            detailsToChange(new JobId(event.job())).unfinishedStarts = null;
+            changeJob(event, job -> job.paused(event));
+        }
+
+        @Override
+        public void on(JobEvent.Resumed event) {
+            Details known = detailsToChange(new JobId(event.job()));
+            Job before = jobOf(event);
+            if (before != null
+                    && before.state() == JobState.SUCCEEDED
+                    && (!before.lacksReport() || trust(before.id()).hasStepsToRepeat())) {
+                known.repair = true;
+            }
+            known.unfinishedStarts = null;
+            changeJob(event, job -> job.resumed(event.newChapter(), event.atMs()));
+        }
+
+        @Override
+        public void on(JobEvent.Measured event) {
+            changeJob(event, job -> job.withResults(event.results()));
+        }
+
+        @Override
+        public void on(JobEvent.PriorityChanged event) {
+            changeJob(event, job -> job.prioritized(event.priority()));
+        }
+
+        @Override
+        public void on(JobEvent.Scaled event) {
+            changeJob(event, job -> job.scaled(event.workers()));
+        }
+
+        @Override
+        public void on(JobEvent.Limited event) {
+            changeJob(event, job -> job.limited(event.workers()));
+        }
+
+        @Override
+        public void on(JobEvent.Widened event) {
+            changeJob(event, job -> job.withWorkers(event.workers()));
+        }
+
+        @Override
+        public void on(JobEvent.Narrowed event) {
+            changeJob(event, job -> job.withWorkers(event.workers()));
+        }
+
+        @Override
+        public void on(JobEvent.Placed event) {
             mark = mark.withNextPlace();
-            replace(placed.job(), job -> job.withPlace(mark.placeCount()));
-        } else if (event instanceof JobEvent.Overtook overtook) {
-            overtakers.add(new JobId(overtook.job()));
-            replace(
-                    overtook.job(),
-                    job -> job.withOvertaken(overtook.others().stream().map(JobId::new)));
-        } else if (event instanceof JobEvent.Exempted exempted) {
-            replace(exempted.job(), job -> job.withExempt(exempted.exempt()));
-        } else if (event instanceof JobEvent.Measured measured) {
-            replace(measured.job(), job -> job.withResults(measured.results()));
-        } else {
-            applyTerminalEvent(event);
+            changeJob(event, job -> job.withPlace(mark.placeCount()));
+        }
+
+        @Override
+        public void on(JobEvent.Overtook event) {
+            overtakers.add(new JobId(event.job()));
+            changeJob(event, job -> job.aheadOf(event.others().stream().map(JobId::new)));
+        }
+
+        @Override
+        public void on(JobEvent.Exempted event) {
+            changeJob(event, job -> job.withExempt(event.exempt()));
+        }
+
+        @Override
+        public void on(JobEvent.KindChosen event) {
+            changeDetails(event, known -> known.chosenKind = event.kind());
+        }
+
+        @Override
+        public void on(JobEvent.KindFound event) {
+            changeDetails(event, known -> known.ownKind = event.kind());
+        }
+
+        @Override
+        public void on(JobEvent.Assessed event) {
+            Job job = jobOf(event);
+            if (job == null) {
+                return;
+            }
+            // Only a new doubt counts, so that a point that cannot be repaired does not start for ever.
+            if (Contender.voidsScore(event.trust()) && !Contender.voidsScore(trust(job.id()))) {
+                contests.change(job.id(), Contender::unscored);
+            }
+            changeDetails(event, known -> known.trust = event.trust());
+        }
+
+        @Override
+        public void on(JobEvent.Scored event) {
+            Job job = jobOf(event);
+            if (job != null) {
+                contests.change(job.id(), contender -> contender.scored(event.cost()));
+            }
+        }
+
+        @Override
+        public void on(JobEvent.Judged event) {
+            Job job = jobOf(event);
+            if (job != null) {
+                contests.change(job.id(), contender -> contender.judged(event.kept()));
+                replace(event, before -> before.judged(event));
+            }
+        }
+
+        @Override
+        public void on(JobEvent.TimeLimited event) {
+            Job job = jobOf(event);
+            if (job != null) {
+                times.putIfAbsent(job.id(), new RunningTime(event.seconds(), 0, event.atMs(), false));
+                countTime(job);
+                times.put(job.id(), times.get(job.id()).withLimit(event.seconds()));
+            }
+            leaveSweepIfEnded(event);
+        }
+
+        @Override
+        public void on(JobEvent.TimeCounted event) {
+            Optional.ofNullable(jobOf(event)).ifPresent(JobTable.this::countTime);
+            leaveSweepIfEnded(event);
+        }
+
+        @Override
+        public void on(JobEvent.TimeRanOut event) {
+            changeJob(
+                    event,
+                    job -> job.withState(
+                            JobState.STOPPING, event.cause().withDetail(stoppingReason(job)), event.atMs()));
+        }
+    }
+
+    /** Null if the event names no job, or one that the table lacks. */
+    private Job jobOf(JobEvent event) {
+        return event.job().isEmpty() ? null : find(new JobId(event.job()));
+    }
+
+    private void changeJob(JobEvent event, UnaryOperator<Job> change) {
+        replace(event, change);
+        leaveSweepIfEnded(event);
+    }
+
+    private void changeDetails(JobEvent event, Consumer<Details> change) {
+        change.accept(detailsToChange(new JobId(event.job())));
+        leaveSweepIfEnded(event);
+    }
+
+    /** Only the end of its node stops a point without taking it out of its sweep. */
+    private void leaveSweepIfEnded(JobEvent event) {
+        Job job = jobOf(event);
+        if (job == null) {
+            return;
+        }
+        if (job.state() == JobState.FAILED) {
+            contests.change(job.id(), Contender::failed);
+        } else if ((job.state().ended() || job.state() == JobState.STOPPING)
+                && !job.reason().is(ReasonCode.INTERRUPTED)) {
+            contests.change(job.id(), Contender::left);
+        }
+    }
+
+    /** Notes the checkpoint with which a run ends. A job that is stopped in the queue has saved nothing. */
+    private void noteCheckpoint(JobEvent end, long step) {
+        Job job = jobOf(end);
+        if (job != null && job.isTraining() && job.state().active() && step > 0) {
+            detailsToChange(job.id()).result = new JobRecord.Result(step, schedulerName);
         }
     }
 
@@ -638,24 +733,15 @@ public final class JobTable {
         return job.isTraining() ? ReasonCode.STOP_SAVES.of() : ReasonCode.STOP_DROPS_UNITS.of();
     }
 
-    private void applyTerminalEvent(JobEvent event) {
-        if (event instanceof JobEvent.Stopped stopped) {
-            replace(stopped.job(), job -> job.withProgress(stopped.step(), job.generation())
-                    .withState(
-                            JobState.STOPPED,
-                            RunCommand.causeOf(job.stopCommand(), ReasonCode.STOPPED.of()),
-                            stopped.atMs()));
-        } else if (event instanceof JobEvent.Failed failed) {
-            replace(failed.job(), job -> job.withProgress(failed.step(), job.generation())
-                    .withState(JobState.FAILED, failed.cause(), failed.atMs()));
-        } else if (event instanceof JobEvent.Succeeded succeeded) {
-            replace(succeeded.job(), job -> job.withProgress(succeeded.step(), job.generation())
-                    .withState(JobState.SUCCEEDED, succeeded.caveat(), succeeded.atMs()));
+    private void skipDowntime(long lastEventMs, long startedMs) {
+        if (lastEventMs + JobEvent.Alive.INTERVAL_MS < startedMs) {
+            workerHours.skip(lastEventMs + JobEvent.Alive.INTERVAL_MS, startedMs);
         }
     }
 
-    private void replace(String id, java.util.function.UnaryOperator<Job> change) {
-        Job before = find(new JobId(id));
+    /** Changes an event's job, and what follows from its state: worker hours, running time and overtaking. */
+    private void replace(JobEvent event, UnaryOperator<Job> change) {
+        Job before = jobOf(event);
         if (before == null) {
             return;
         }
@@ -689,9 +775,60 @@ public final class JobTable {
             if (find(id).overtaken().contains(overtaken)) {
                 touch(id.value(), mark.clock());
             }
-            jobs.put(
-                    id,
-                    find(id).withOvertaken(find(id).overtaken().stream().filter(other -> !other.equals(overtaken))));
+            jobs.put(id, find(id).aheadOf(find(id).overtaken().stream().filter(other -> !other.equals(overtaken))));
         }
+    }
+
+    /** A pipeline's time runs only while that of a stage would. */
+    private void countTime(Job job) {
+        if (times.containsKey(job.id())) {
+            boolean runs = job.state().active()
+                    && (!job.hasStages() || !activeStages(job).isEmpty());
+            times.put(job.id(), times.get(job.id()).counted(lastEventMs(), runs));
+            touch(job.id().value(), mark.clock());
+        }
+    }
+
+    // ---- the parts of a record
+
+    private void touch(String job, long version) {
+        versions.put(job, version);
+        changed.add(job);
+    }
+
+    private void add(Job job, String clientKey, String requestDigest) {
+        jobs.put(job.id(), job);
+        if (clientKey != null) {
+            submissions.put(clientKey, new Submission(job.id(), requestDigest));
+            detailsToChange(job.id()).clientKey = clientKey;
+        }
+    }
+
+    private void delete(JobId id, JobRecord.Deletion deletion) {
+        forgetDetails(id);
+        jobs.remove(id);
+        devices.forgetJob(id.value());
+        deletions.put(id, deletion);
+        if (deletion.halving() != null) {
+            contests.putDeleted(id, deletion.halving());
+        }
+    }
+
+    private void forgetDetails(JobId id) {
+        submissions.computeIfPresent(
+                detailsOf(id).clientKey, (key, submission) -> submission.job().equals(id) ? null : submission);
+        details.remove(id);
+        times.remove(id);
+        contests.forget(id);
+        overtakers.remove(id);
+    }
+
+    private Details detailsOf(JobId id) {
+        Details known = details.get(id);
+        return known == null ? new Details() : known;
+    }
+
+    private Details detailsToChange(JobId id) {
+        return details.computeIfAbsent(id, key -> new Details());
     }
 }

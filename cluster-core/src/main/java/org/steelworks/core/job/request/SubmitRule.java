@@ -211,9 +211,7 @@ public final class SubmitRule {
         Job outer = dir.getParent() == null
                 ? null
                 : table.findUnfinishedByFolder(dir.getParent().toString());
-        return outer != null && RunKind.ofJob(outer.kind()) == RunKind.PIPELINE
-                ? outer.arithmetic()
-                : Arithmetic.NEWEST;
+        return outer != null && outer.hasStages() ? outer.arithmetic() : Arithmetic.NEWEST;
     }
 
     /** Returns the minimum number of workers for a recipe, or for its most demanding stage. */
