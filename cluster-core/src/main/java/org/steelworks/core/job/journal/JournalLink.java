@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -75,6 +76,11 @@ public final class JournalLink {
     public record Write(List<JobEvent> events, Runnable onCommit, JobScheduler.Change asked, boolean applied) {
         public Write(List<JobEvent> events, Runnable onCommit, JobScheduler.Change asked) {
             this(events, onCommit, asked, false);
+        }
+
+        /** Returns a write that no request has caused, or empty if there are no events. */
+        public static Optional<Write> ifAny(List<JobEvent> events, Runnable onCommit) {
+            return events.isEmpty() ? Optional.empty() : Optional.of(new Write(events, onCommit, null));
         }
     }
 

@@ -2,6 +2,7 @@ package org.steelworks.core.job.scheduler;
 
 import java.time.Clock;
 import java.util.List;
+import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -121,13 +122,11 @@ final class DeviceKeeper {
 
     // ---- the journal
 
-    /** Returns the next write, or null. */
-    JournalLink.Write nextWrite(JobTable table) {
+    Optional<JournalLink.Write> nextWrite(JobTable table) {
         announce(table);
         return observations
                 .nextWrite(table.devices(), census.devices(), runs.liveJobs().isEmpty(), clock.millis())
-                .map(write -> toJournal(write, table.fence()))
-                .orElse(null);
+                .map(write -> toJournal(write, table.fence()));
     }
 
     private JournalLink.Write toJournal(ObservationQueue.Write write, long fence) {

@@ -110,10 +110,10 @@ final class JobPlaces {
     }
 
     /** Returns the next write that brings records to the present place, or null. No run may start until it is null. */
-    JournalLink.Write nextMoves(JobTable table, Consumer<JobId> onWritten) {
+    Optional<JournalLink.Write> nextMoves(JobTable table, Consumer<JobId> onWritten) {
         List<JobEvent> events = movesDue ? moves(table) : List.of();
         movesDue = !events.isEmpty();
-        return movesDue ? new JournalLink.Write(events, () -> onMoved(table, events, onWritten), null) : null;
+        return JournalLink.Write.ifAny(events, () -> onMoved(table, events, onWritten));
     }
 
     private List<JobEvent> moves(JobTable table) {

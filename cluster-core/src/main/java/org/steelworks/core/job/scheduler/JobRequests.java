@@ -110,13 +110,13 @@ final class JobRequests {
         pendingRequests.addFirst(change);
     }
 
-    /** Handles the oldest queued request. Returns false if the queue is empty. */
-    boolean handleNext() {
-        if (pendingRequests.isEmpty()) {
-            return false;
-        }
-        handle(pendingRequests.poll());
-        return true;
+    boolean hasWaiting() {
+        return !pendingRequests.isEmpty();
+    }
+
+    /** Handles the oldest queued request. */
+    void handleNext() {
+        handle(pendingRequests.remove());
     }
 
     void refuseWaiting() {
@@ -127,17 +127,13 @@ final class JobRequests {
         }
     }
 
-    /** Deletes the jobs in {@link #withdrawn}. Returns whether a journal write was started. */
-    boolean deleteWithdrawnJobs() {
+    /** Returns the write that deletes the jobs in {@link #withdrawn}. */
+    Optional<JournalLink.Write> nextWithdrawalWrite() {
         withdrawn.removeIf(job -> table.find(job) == null);
-        if (withdrawn.isEmpty()) {
-            return false;
-        }
         List<JobEvent> events = new ArrayList<>();
         withdrawn.forEach(
                 job -> events.add(new JobEvent.Deleted(table.fence(), clock.millis(), job.value(), false, List.of())));
-        journal.write(new JournalLink.Write(events, () -> {}, null));
-        return true;
+        return JournalLink.Write.ifAny(events, () -> {});
     }
 
     /** Answers a request. A change is applied if the journal is ready, and refused otherwise. */

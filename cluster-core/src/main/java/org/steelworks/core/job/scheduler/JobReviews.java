@@ -119,21 +119,18 @@ final class JobReviews {
                 && table.devices().report().findings().stream().anyMatch(Finding::proven);
     }
 
-    /** Starts the reviews that are due, and returns the next write or null. */
-    JournalLink.Write nextWrite(JobTable table, Consumer<JobId> onWritten) {
+    /** Starts the reviews that are due, and returns the next write. */
+    Optional<JournalLink.Write> nextWrite(JobTable table, Consumer<JobId> onWritten) {
         startBatch(table);
         unjournalled
                 .entrySet()
                 .removeIf(entry -> table.find(entry.getKey()) == null
                         || table.trust(entry.getKey()).equals(entry.getValue()));
-        if (unjournalled.isEmpty()) {
-            return null;
-        }
         Map<JobId, Trust> written = new LinkedHashMap<>(unjournalled);
         List<JobEvent> events = new ArrayList<>();
         written.forEach(
                 (job, trust) -> events.add(new JobEvent.Assessed(table.fence(), clock.millis(), job.value(), trust)));
-        return new JournalLink.Write(events, () -> written.keySet().forEach(onWritten), null);
+        return JournalLink.Write.ifAny(events, () -> written.keySet().forEach(onWritten));
     }
 
     private void startBatch(JobTable table) {

@@ -2,9 +2,8 @@ package org.steelworks.core.job.scheduler;
 
 import java.time.Clock;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
@@ -22,7 +21,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.jspecify.annotations.NullUnmarked;
-import org.steelworks.core.device.Trust;
+import org.slf4j.Logger;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.Job;
 import org.steelworks.core.job.JobAnswer;
@@ -42,24 +41,29 @@ import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.job.SchedulerNotice;
 import org.steelworks.core.job.journal.JobJournal;
 import org.steelworks.core.job.journal.JournalLink;
+import org.steelworks.core.job.journal.JournalLink.Write;
 import org.steelworks.core.job.journal.JournalRecovery;
-import org.steelworks.core.reason.Reason;
-import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RecipeReader;
-import org.steelworks.core.schedule.RestartRule;
 import org.steelworks.core.witness.JournalSite;
 import org.steelworks.core.witness.Recovery;
 import org.steelworks.core.witness.WitnessProtocol;
 
 /**
- * The job scheduler's actor. It holds the journalled state of all jobs and the live runs. Whenever the journal can
- * accept a write, {@link #reconcile} reconciles the two, so a journal outage delays work but loses nothing.
+ * The job scheduler's actor. It owns the table of jobs, which changes only when the journal has committed a write, and it
+ * passes each message to the part that the message concerns. The parts only note what they learn. Whenever the journal can
+ * accept a write, {@link #reconcile} asks the {@link #duties} in order for the next one. A journal outage therefore delays
+ * work, but loses nothing.
  */
 @NullUnmarked
 public final class JobSchedulerActor extends AbstractBehavior<Command> {
     private static final Duration PUBLISH_INTERVAL = Duration.ofMillis(250);
     private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
-    private static final Duration SUSPEND_TIMEOUT = Duration.ofSeconds(5);
+
+    /** Something that the scheduler keeps up to date. */
+    private interface Duty {
+        /** Does what needs no write, and returns the write that is due. */
+        Optional<Write> nextWrite(JobTable table);
+    }
 
     private record FromJournal(JobJournal.Reply answer) implements Internal {}
 
@@ -67,11 +71,7 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
 
     private record Publish() implements Internal {}
 
-    private record SuspendTimedOut() implements Internal {}
-
     private record RunTerminated(ActorRef<?> actor, String cause) implements Internal {}
-
-    private record RestartDue(JobId job, long run) implements Internal {}
 
     private record Watchers(Set<ActorRef<JobView>> actors) implements Internal {}
 
@@ -82,7 +82,8 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
     private final JobPlaces places;
     private final ActiveRuns runs;
     private final RunJournalEvents records;
-    private final StartTracker startTracker;
+    private final RunSupervisor supervisor;
+    private final RunSuspension suspension;
     private final Allocator allocator;
     private final JournalLink journal;
     private final JournalRecovery recovery;
@@ -91,17 +92,11 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
     private final JobReviews reviews;
     private final ActorRef<NoticePublisher.Message> notices;
     private final JobWatch watch = new JobWatch();
-    /** Jobs that this scheduler has granted their first attempt, but whose run has not been spawned yet. */
-    private final Set<JobId> firstLaunches = new HashSet<>();
+    private final List<Duty> duties;
 
-    private final List<ActorRef<JobAnswer>> suspendRequesters = new ArrayList<>();
-    private JobTable table;
-
-    /** Whether requests are answered. They wait until the first comparison with the witnesses has ended. */
-    private boolean serving;
-
+    private Phase phase = new Phase.Opening();
+    /** Whether anything has happened that may change the allocator's last decision. */
     private boolean queueChanged;
-    private boolean suspending;
 
     private JobSchedulerActor(
             ActorContext<Command> context,
@@ -121,7 +116,7 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
         this.places = new JobPlaces(launcher, settings.replicated(), clock);
         this.runs = new ActiveRuns(context, recipes, launcher, places);
         this.records = new RunJournalEvents(runs, clock);
-        this.startTracker = new StartTracker(runs, clock);
+        this.suspension = new RunSuspension(runs, timers);
         this.devices = new DeviceKeeper(context, runs, clock);
         this.allocator = new Allocator(settings, runs, devices.census(), watch, launcher.isJoinable(), clock);
         this.recovery = new JournalRecovery(
@@ -145,8 +140,9 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
                 clock,
                 () -> queueChanged = true,
                 context);
-
+        this.supervisor = new RunSupervisor(new SupervisorOwner(), runs, journal, settings, timers, clock);
         this.reviews = new JobReviews(launcher, runs, clock, context.getSelf());
+        this.duties = listDuties();
         this.notices = context.spawnAnonymous(NoticePublisher.create());
         context.getSystem()
                 .eventStream()
@@ -198,22 +194,36 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
                     return reconcile();
                 })
                 .onMessage(JobReviews.Reviewed.class, reviewed -> {
-                    reviews.onReviewed(table, reviewed);
+                    reviews.onReviewed(phase.table(), reviewed);
                     return reconcile();
                 })
                 .onMessage(JobPlaces.Probed.class, probed -> {
-                    queueChanged |= places.onProbed(table, runs, probed);
+                    // The answer to a probe may arrive after the scheduler has restarted.
+                    queueChanged |= !(phase instanceof Phase.Opening) && places.onProbed(phase.table(), runs, probed);
                     return queueChanged ? reconcile() : this;
                 })
-                .onMessage(JobScheduler.Suspend.class, this::onSuspend)
-                .onMessage(JobScheduler.ShuttingDown.class, shutdown -> {
-                    startTracker.shuttingDown();
+                .onMessage(JobScheduler.Suspend.class, request -> {
+                    supervisor.onShutdown();
+                    suspension.onRequest(request);
                     return reconcile();
                 })
-                .onMessage(SuspendTimedOut.class, timeout -> answerSuspended(true))
+                .onMessage(JobScheduler.ShuttingDown.class, shutdown -> {
+                    supervisor.onShutdown();
+                    return reconcile();
+                })
+                .onMessage(RunSuspension.TimedOut.class, timeout -> {
+                    suspension.answer();
+                    return this;
+                })
                 .onMessage(ActiveRuns.Updated.class, this::onUpdated)
-                .onMessage(RunTerminated.class, this::onRunTerminated)
-                .onMessage(RestartDue.class, this::onRestartDue)
+                .onMessage(RunTerminated.class, gone -> {
+                    supervisor.onTerminated(gone.actor(), gone.cause());
+                    return reconcile();
+                })
+                .onMessage(RunSupervisor.RestartDue.class, due -> {
+                    supervisor.onRestartDue(due);
+                    return reconcile();
+                })
                 .onMessage(FromJournal.class, this::onJournal)
                 .onMessage(JournalLink.Reopen.class, this::onReopen)
                 .onMessage(JournalLink.Stabilized.class, stabilized -> {
@@ -257,28 +267,28 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
             onOpened(opened);
         } else if (message.answer() instanceof JobJournal.TakenOver other) {
             journal.onTakenOver(other.node());
-            runs.jobs().forEach(runs::remove);
-            startTracker.onTakeover();
+            supervisor.onTakeover();
         } else if (message.answer() instanceof JobJournal.SnapshotDamaged damaged) {
             journal.onSnapshotDamaged(damaged.older());
         } else if (message.answer() instanceof JobJournal.SnapshotStored stored) {
-            journal.onSnapshotStored(stored.event(), table.deletedJobs());
+            journal.onSnapshotStored(stored.event(), phase.table().deletedJobs());
         } else if (message.answer() instanceof JobJournal.Persisted persisted) {
-            journal.onPersisted(persisted.lastEvent(), table).onCommit().run();
+            journal.onPersisted(persisted.lastEvent(), phase.table()).onCommit().run();
         }
         return reconcile();
     }
 
     private void onOpened(JobJournal.Opened opened) {
-        JobTable held = table;
-        table = opened.table();
+        JobTable held = phase instanceof Phase.Opening ? null : phase.table();
+        JobTable table = opened.table();
+        phase = phase.opened(table);
         boolean requesterWaiting = journal.isRequesterWaiting();
-        JournalLink.Write inDoubt = journal.onOpened(opened);
+        Write inDoubt = journal.onOpened(opened);
         // Requests are answered from the table, so it must not lack these events even for a moment.
         List<JobEvent> lost = recovery.onOpened(table, opened.hasGap(), held);
         lost.forEach(table::apply);
         places.onRecordsLoaded(table);
-        if (serving) {
+        if (phase instanceof Phase.Serving) {
             requests.onJournalOpened(table);
         }
         getContext()
@@ -295,23 +305,19 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
             requests.retry(inDoubt.asked());
         }
         if (!lost.isEmpty()) {
-            journal.write(new JournalLink.Write(lost, () -> onRecovered(lost, List.of()), null, true));
+            journal.write(new Write(lost, () -> onRecovered(lost, List.of()), null, true));
         }
     }
 
-    /** Returns whether a write was started. */
-    private boolean recover() {
+    private Optional<Write> nextRecoveryWrite() {
         List<JobEvent> events = recovery.nextEvents();
-        if (events.isEmpty()) {
-            return false;
-        }
         List<JobView> deleted = recoveredJobs(events)
-                .filter(record -> record.live() == null && table.find(new JobId(record.id())) != null)
+                .filter(record -> record.live() == null && phase.table().find(new JobId(record.id())) != null)
                 .map(record -> watch.deletedView(
-                        table.find(new JobId(record.id())), record.deletion().files()))
+                        phase.table().find(new JobId(record.id())),
+                        record.deletion().files()))
                 .toList();
-        write(events, () -> onRecovered(events, deleted));
-        return true;
+        return Write.ifAny(events, () -> onRecovered(events, deleted));
     }
 
     private static Stream<JobRecord> recoveredJobs(List<JobEvent> events) {
@@ -332,9 +338,9 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
                             recovered.report().reason());
         }
         deleted.forEach(watch::publishDeleted);
-        places.onRecordsLoaded(table);
+        places.onRecordsLoaded(phase.table());
         recoveredJobs(events).map(record -> new JobId(record.id())).forEach(id -> {
-            Job job = table.find(id);
+            Job job = phase.table().find(id);
             if (job == null || !job.state().active() || job.state() == JobState.STOPPING) {
                 runs.tell(id, job == null ? new RunCommand.Stop() : job.stopCommand());
             }
@@ -344,18 +350,19 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
         queueChanged = true;
     }
 
+    /** Jobs that must not resume by themselves are stopped first. */
     private void beginServing() {
-        List<JobEvent> interruptions = table.all().stream()
+        List<JobEvent> interruptions = phase.table().all().stream()
                 .filter(job -> holdInterruptedJobs && !job.state().ended())
                 .<JobEvent>map(job -> new JobEvent.Interrupted(
-                        table.fence(), clock.millis(), job.id().value()))
+                        phase.table().fence(), clock.millis(), job.id().value()))
                 .toList();
         if (!interruptions.isEmpty()) {
-            write(interruptions, () -> {});
+            journal.write(new Write(interruptions, () -> {}, null));
             return;
         }
-        serving = true;
-        requests.onJournalOpened(table);
+        phase = new Phase.Serving(phase.table());
+        requests.onJournalOpened(phase.table());
         ActorRef<Receptionist.Listing> listings = getContext()
                 .messageAdapter(
                         Receptionist.Listing.class,
@@ -380,252 +387,135 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
         publishNotice();
         queueChanged |= allocator.waitsForTime();
         if (journal.ready()
-                && clock.millis() - table.lastEventMs() >= JobEvent.Alive.INTERVAL_MS
+                && clock.millis() - phase.table().lastEventMs() >= JobEvent.Alive.INTERVAL_MS
                 && !runs.jobs().isEmpty()) {
-            write(List.of(new JobEvent.Alive(table.fence(), clock.millis())), () -> {});
+            journal.write(
+                    new Write(List.of(new JobEvent.Alive(phase.table().fence(), clock.millis())), () -> {}, null));
         }
-        if (serving && journal.isStalled() && !suspending) {
-            allocator.announceWithoutJournal(table);
+        boolean allocates = phase instanceof Phase.Serving && !suspension.hasBegun();
+        if (allocates && journal.isStalled()) {
+            allocator.announceWithoutJournal(phase.table());
         }
         recovery.onTick();
-        if (serving && !suspending) {
-            places.probe(table, runs, getContext().getSelf());
+        if (allocates) {
+            places.probe(phase.table(), runs, getContext().getSelf());
         }
-        boolean timeDue = records.nextTimeWrite(table, watch::changed) != null;
+        boolean timeDue = phase instanceof Phase.Serving
+                && records.nextTimeWrite(phase.table(), watch::changed).isPresent();
         boolean devicesDue = devices.onTick();
-        boolean journalDue = !journal.ready() || !recovery.isIdle() || journal.isSnapshotDue(table);
+        boolean journalDue = !journal.ready() || !recovery.isIdle() || journal.isSnapshotDue(phase.table());
         return reviews.onTick() || devicesDue || timeDue || journalDue || queueChanged ? reconcile() : this;
     }
 
     private void publishNotice() {
-        if (table != null || !journal.accepting()) {
+        boolean opened = !(phase instanceof Phase.Opening);
+        boolean serving = phase instanceof Phase.Serving;
+        if (opened || !journal.accepting()) {
             notices.tell(new NoticePublisher.Changed(new SchedulerNotice(
                     getContext().getSystem().address().toString(),
                     journal.accepting(),
                     journal.outageReason(),
                     journal.sinceMs(),
-                    serving ? table.devices().report() : null,
+                    serving ? phase.table().devices().report() : null,
                     new SchedulerNotice.Journal(
                             settings.database().redactedUrl(),
                             journal.latencyMs(),
-                            table == null ? null : table.recovery(),
+                            opened ? phase.table().recovery() : null,
                             recovery.problems()),
-                    serving ? table.acknowledgements() : null)));
+                    serving ? phase.table().acknowledgements() : null)));
         }
-    }
-
-    private void write(List<JobEvent> events, Runnable onCommit) {
-        journal.write(new JournalLink.Write(events, onCommit, null));
     }
 
     // ---- reconciliation
 
     /**
-     * Reconciles the runs with the journal, with at most one write in flight. Run state is recorded first, and queued
-     * change requests are handled last.
+     * A duty is asked only if those before it have nothing to write. So the journal has everything that the runs have
+     * reported before a run is launched, and before workers are allocated.
      */
+    private List<Duty> listDuties() {
+        return List.of(
+                table -> requests.nextWithdrawalWrite(),
+                devices::nextWrite,
+                table -> reviews.nextWrite(table, watch::changed),
+                supervisor::nextStartsWrite,
+                table -> records.nextRegroupWrite(table, watch::changed),
+                table -> records.nextKindWrite(table, () -> queueChanged = true),
+                table -> records.nextTimeWrite(table, watch::changed),
+                supervisor::nextEndsWrite,
+                table -> records.nextFirstStepsWrite(table, watch::changed),
+                supervisor::nextRestartWrite,
+                table -> {
+                    supervisor.launchMissingRuns(table);
+                    return Optional.empty();
+                },
+                this::nextAllocationWrite);
+    }
+
+    /** Starts the most urgent write. The journal is not ready while a write is in flight, so the later steps then wait. */
     private Behavior<Command> reconcile() {
-        if (journal.isIdle()
-                && !recover()
-                && recovery.hasCompared()
-                && !startWrite(places.nextMoves(table, watch::changed))
-                && !serving) {
+        if (journal.isIdle()) {
+            nextRecoveryWrite().ifPresent(journal::write);
+        }
+        if (journal.ready()) {
+            places.nextMoves(phase.table(), watch::changed).ifPresent(journal::write);
+        }
+        if (journal.ready() && phase instanceof Phase.Comparing) {
             beginServing();
         }
-        while (journal.ready()
-                && !requests.deleteWithdrawnJobs()
-                && !startWrite(devices.nextWrite(table))
-                && !startWrite(reviews.nextWrite(table, watch::changed))
-                && !recordStarts()
-                && !startWrite(records.nextRegroupWrite(table, watch::changed))
-                && !startWrite(records.nextKindWrite(table, () -> queueChanged = true))
-                && !startWrite(records.nextTimeWrite(table, watch::changed))
-                && !recordEnds()
-                && !recordFirstSteps()
-                && !restart()) {
-            startRuns();
-            if (startNext() || !requests.handleNext()) {
-                break;
-            }
+        doDuties();
+        while (journal.ready() && requests.hasWaiting()) {
+            requests.handleNext();
+            doDuties();
         }
-        if (journal.ready() && !suspending && journal.isSnapshotDue(table)) {
-            journal.writeSnapshot(table);
+        if (journal.ready() && !suspension.hasBegun() && journal.isSnapshotDue(phase.table())) {
+            journal.writeSnapshot(phase.table());
         }
-        answerSuspended(false);
+        if (isAtRest()) {
+            suspension.answer();
+        }
         return this;
     }
 
-    private boolean recordStarts() {
-        List<JobEvent> events = startTracker.pendingEvents(table);
-        if (events.isEmpty()) {
-            return false;
-        }
-        write(events, () -> {
-            for (JobEvent event : events) {
-                if (event instanceof JobEvent.Failed failed) {
-                    getContext().getLog().warn("Job {} failed: {}", failed.job(), failed.reason());
-                    ended(new JobId(failed.job()));
-                }
-            }
-        });
-        return true;
-    }
-
-    /** @param write null if there is nothing to write */
-    private boolean startWrite(JournalLink.Write write) {
-        if (write != null) {
-            journal.write(write);
-        }
-        return write != null;
-    }
-
-    private boolean recordEnds() {
-        List<JobEvent> events = new ArrayList<>();
-        List<JobId> endedJobs = new ArrayList<>();
-        for (JobId id : runs.jobs()) {
-            RunUpdate result = runs.find(id).result();
-            Job job = table.find(id);
-            if (result == null) {
-                continue;
-            }
-            JobEvent event = job == null || !job.state().active()
-                    ? null
-                    : suspending ? records.shutdownEvent(table, job, result) : records.finalEvent(table, id, result);
-            if (event == null) {
-                runs.remove(id);
-            } else {
-                endedJobs.add(id);
-                JobEvent end = places.endOrWait(table, job, runs.find(id), event);
-                events.add(end);
-                records.scoreEvent(table, job, end).ifPresent(events::add);
-                Trust trust = runs.find(id).trust();
-                if (trust != null && !trust.equals(table.trust(id))) {
-                    events.add(new JobEvent.Assessed(table.fence(), clock.millis(), id.value(), trust));
-                }
-                if (runs.find(id).results() != null) {
-                    events.add(new JobEvent.Measured(
-                            table.fence(),
-                            clock.millis(),
-                            id.value(),
-                            runs.find(id).results()));
-                }
-            }
-        }
-        if (events.isEmpty()) {
-            return false;
-        }
-        write(events, () -> endedJobs.forEach(this::ended));
-        return true;
-    }
-
-    private void ended(JobId job) {
-        runs.remove(job);
-        reviews.onRunEnded(job);
-        watch.changed(job);
-        queueChanged = true;
-    }
-
-    private boolean recordFirstSteps() {
-        List<JobEvent> events = records.runningEvents(table);
-        if (events.isEmpty()) {
-            return false;
-        }
-        write(events, () -> events.forEach(event -> watch.changed(new JobId(((JobEvent.Running) event).job()))));
-        return true;
-    }
-
-    /** Restarts one run that ended without a result, or fails its job. Returns whether a write was started. */
-    private boolean restart() {
-        for (JobId id : runs.jobs()) {
-            RunSlot slot = runs.find(id);
-            Job job = table.find(id);
-            if (slot.crash() == null) {
-                continue;
-            }
-            if (suspending || job == null || !job.state().active()) {
-                runs.remove(id);
-                continue;
-            }
-            RestartRule.Decision decision = decideRestart(slot);
-            long step = Math.max(job.step(), slot.step());
-            if (decision.giveUp()) {
-                Reason reason = ReasonCode.RESTARTS_EXHAUSTED.of(
-                        decision.restarts(), step, slot.crash().cause());
-                write(
-                        List.of(JobEvent.Failed.of(table.fence(), clock.millis(), id.value(), step, reason)),
-                        () -> ended(id));
-                return true;
-            }
-            if (slot.restartDue()) {
-                write(
-                        List.of(new JobEvent.Launched(
-                                table.fence(), clock.millis(), id.value(), job.attempt() + 1, job.workers())),
-                        () -> {
-                            watch.changed(id);
-                            runs.launch(table, table.find(id), true, decision.restarts(), step);
-                            queueChanged = true;
-                        });
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private RestartRule.Decision decideRestart(RunSlot slot) {
-        RunSlot.Crash crash = slot.crash();
-        return RestartRule.decide(
-                slot.restartsWithoutProgress(),
-                crash.journalFailed() || crash.outages() != journal.outages(),
-                settings.maxRunRestarts());
-    }
-
-    /**
-     * Launches active jobs that have no run: newly granted ones, and those that were active when the previous scheduler
-     * ended.
-     */
-    private void startRuns() {
-        if (suspending) {
-            return;
-        }
-        for (Job job : table.active()) {
-            if (runs.find(job.id()) == null && !runs.hasActor(job.id())) {
-                runs.launch(table, job, !firstLaunches.remove(job.id()), 0, job.step());
-                queueChanged = true;
+    private void doDuties() {
+        for (Duty duty : duties) {
+            if (journal.ready()) {
+                duty.nextWrite(phase.table()).ifPresent(journal::write);
             }
         }
     }
 
-    private boolean startNext() {
-        if (!queueChanged || suspending) {
-            return false;
+    /** Whether no run is alive, and the journal and its witnesses have all results or cannot take them. */
+    private boolean isAtRest() {
+        return runs.liveJobs().isEmpty()
+                && ((runs.jobs().isEmpty() && journal.ready() && recovery.areWitnessesCurrent())
+                        || !journal.accepting());
+    }
+
+    private Optional<Write> nextAllocationWrite(JobTable table) {
+        if (!queueChanged || suspension.hasBegun()) {
+            return Optional.empty();
         }
         queueChanged = false;
         List<JobEvent> events = allocator.decide(table);
-        if (events.isEmpty()) {
-            return false;
-        }
+        supervisor.onAllocated(events);
+        return Write.ifAny(events, () -> onAllocationCommitted(events));
+    }
+
+    private void onAllocationCommitted(List<JobEvent> events) {
+        phase.table().active().forEach(job -> watch.changed(job.id()));
         for (JobEvent event : events) {
-            if (event instanceof JobEvent.Launched launched && launched.attempt() == 1) {
-                firstLaunches.add(new JobId(launched.job()));
+            watch.changed(new JobId(event.job()));
+            if (event instanceof JobEvent.Judged judged && !judged.kept()) {
+                requests.noteEndWithoutRun(phase.table().find(new JobId(event.job())), judged.cause());
             }
         }
-        write(events, () -> {
-            table.active().forEach(job -> watch.changed(job.id()));
-            for (JobEvent event : events) {
-                watch.changed(new JobId(event.job()));
-                if (event instanceof JobEvent.Judged judged && !judged.kept()) {
-                    requests.noteEndWithoutRun(table.find(new JobId(event.job())), judged.cause());
-                }
-            }
-            queueChanged = true;
-        });
-        return true;
+        queueChanged = true;
     }
 
     // ---- requests
 
     private Behavior<Command> onChange(Change change) {
-        if (suspending && change instanceof JobScheduler.Acknowledge request) {
+        if (suspension.hasBegun() && change instanceof JobScheduler.Acknowledge request) {
             // Alerts vanish while the runs are suspended. That must not end their acknowledgements.
             request.replyTo()
                     .tell(new JobAnswer.Refused(
@@ -656,43 +546,17 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
         return reconcile();
     }
 
-    // ---- node shutdown
-
-    private Behavior<Command> onSuspend(JobScheduler.Suspend suspend) {
-        suspendRequesters.add(suspend.replyTo());
-        if (!suspending) {
-            suspending = true;
-            startTracker.shuttingDown();
-            for (JobId job : runs.liveJobs()) {
-                runs.tell(job, new RunCommand.Suspend());
-            }
-        }
-        timers.startSingleTimer(new SuspendTimedOut(), SUSPEND_TIMEOUT);
-        return reconcile();
-    }
-
-    private Behavior<Command> answerSuspended(boolean timedOut) {
-        boolean ended = runs.liveJobs().isEmpty()
-                && ((runs.jobs().isEmpty() && journal.ready() && recovery.areWitnessesCurrent())
-                        || !journal.accepting());
-        if (!suspendRequesters.isEmpty() && (ended || timedOut)) {
-            List<JobId> stillRunning = runs.liveJobs();
-            suspendRequesters.forEach(replyTo -> replyTo.tell(new JobAnswer.Suspended(stillRunning)));
-            suspendRequesters.clear();
-        }
-        return this;
-    }
-
     // ---- runs
 
     private Behavior<Command> onUpdated(ActiveRuns.Updated updated) {
         devices.onUpdate(updated.update());
         RunSlot slot = runs.updated(updated);
         if (slot != null && updated.update() instanceof RunUpdate.Fenced fenced) {
-            onFenced(updated.job(), slot, fenced.fence());
+            recovery.onFolderFence(updated.job(), fenced.fence(), slot.resumes());
+            supervisor.onFenced(updated.job(), slot);
         } else if (slot != null) {
             if (updated.update() instanceof RunUpdate.Assessed assessed) {
-                reviews.onAssessed(table, updated.job(), assessed.trust());
+                reviews.onAssessed(phase.table(), updated.job(), assessed.trust());
             }
             watch.changed(updated.job());
             if (updated.update() instanceof RunUpdate.Progress progress) {
@@ -707,15 +571,6 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
                     || updated.update() instanceof RunUpdate.Released;
         }
         return reconcile();
-    }
-
-    /** The run starts again once the scheduler has a higher fencing number than its folder. */
-    private void onFenced(JobId job, RunSlot slot, long fence) {
-        recovery.onFolderFence(job, fence, slot.resumes());
-        if (!slot.resumes()) {
-            firstLaunches.add(job);
-        }
-        runs.remove(job);
     }
 
     private Behavior<Command> onTerminated(Terminated ended) {
@@ -734,49 +589,48 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
         return this;
     }
 
-    private Behavior<Command> onRunTerminated(RunTerminated gone) {
-        JobId job = runs.onTerminated(gone.actor());
-        if (job != null) {
-            crashed(job, gone.cause());
+    private final class SupervisorOwner implements RunSupervisor.Owner {
+        @Override
+        public JobTable table() {
+            return phase.table();
         }
-        return reconcile();
-    }
 
-    private void crashed(JobId job, String cause) {
-        RunSlot slot = runs.find(job);
-        watch.changed(job);
-        slot.markCrashed(new RunSlot.Crash(cause, journal.outages(), !journal.stable()));
-        RestartRule.Decision decision = decideRestart(slot);
-        getContext()
-                .getLog()
-                .warn(
-                        "The run of job {} ended at step {}: {}; restart {}",
-                        job,
-                        slot.step(),
-                        cause,
-                        decision.restarts());
-        timers.startSingleTimer(
-                "restart-" + job,
-                new RestartDue(job, slot.runNumber()),
-                RestartRule.backoff(decision.restarts(), settings.restartBackoff()));
-    }
-
-    private Behavior<Command> onRestartDue(RestartDue due) {
-        RunSlot slot = runs.find(due.job());
-        if (slot != null && slot.runNumber() == due.run()) {
-            slot.markRestartDue();
+        @Override
+        public boolean isSuspending() {
+            return suspension.hasBegun();
         }
-        return reconcile();
+
+        @Override
+        public Logger log() {
+            return getContext().getLog();
+        }
+
+        @Override
+        public void onViewChanged(JobId job) {
+            watch.changed(job);
+        }
+
+        @Override
+        public void onRunLaunched() {
+            queueChanged = true;
+        }
+
+        @Override
+        public void onRunEnded(JobId job) {
+            reviews.onRunEnded(job);
+            watch.changed(job);
+            queueChanged = true;
+        }
     }
 
     // ---- watchers
 
     private Behavior<Command> onWatchers(Watchers next) {
-        watch.watchers(next.actors(), table.all().stream().map(Job::id).toList(), this::viewIfKnown);
+        watch.watchers(next.actors(), phase.table().all().stream().map(Job::id).toList(), this::viewIfKnown);
         return this;
     }
 
     private JobView viewIfKnown(JobId id) {
-        return table.find(id) == null ? null : requests.view(id);
+        return phase.table().find(id) == null ? null : requests.view(id);
     }
 }

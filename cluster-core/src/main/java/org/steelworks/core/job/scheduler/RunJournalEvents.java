@@ -27,11 +27,8 @@ import org.steelworks.core.spec.RunKind;
 @NullUnmarked
 record RunJournalEvents(ActiveRuns runs, Clock clock) {
 
-    /**
-     * Returns a journal write for the first run whose current generation or rolled-back step count is not yet recorded,
-     * or null if there is no such run.
-     */
-    JournalLink.Write nextRegroupWrite(JobTable table, Consumer<JobId> onWritten) {
+    /** Returns a write for the first run whose current generation or rolled-back step count is not yet recorded. */
+    Optional<JournalLink.Write> nextRegroupWrite(JobTable table, Consumer<JobId> onWritten) {
         for (JobId id : runs.jobs()) {
             RunSlot slot = runs.find(id);
             RunUpdate.Regrouped current = slot.group();
@@ -50,33 +47,28 @@ record RunJournalEvents(ActiveRuns runs, Clock clock) {
                     Math.max(recorded, current.generation()),
                     current.members().size(),
                     totalLostSteps);
-            return new JournalLink.Write(
-                    List.of(event),
-                    () -> {
-                        slot.markLostStepsRecorded(lostSteps);
-                        onWritten.accept(id);
-                    },
-                    null);
+            return JournalLink.Write.ifAny(List.of(event), () -> {
+                slot.markLostStepsRecorded(lostSteps);
+                onWritten.accept(id);
+            });
         }
-        return null;
+        return Optional.empty();
     }
 
-    /** Returns a journal write for the first run whose kind of device is not yet recorded, or null. */
-    JournalLink.Write nextKindWrite(JobTable table, Runnable onWritten) {
+    /** Returns a journal write for the first run whose kind of device is not yet recorded. */
+    Optional<JournalLink.Write> nextKindWrite(JobTable table, Runnable onWritten) {
         for (JobId id : runs.jobs()) {
             DeviceKind kind = runs.find(id).foundKind();
             if (kind != null && table.find(id) != null && !kind.equals(table.ownKind(id))) {
-                return new JournalLink.Write(
-                        List.of(new JobEvent.KindFound(table.fence(), clock.millis(), id.value(), kind)),
-                        onWritten,
-                        null);
+                return JournalLink.Write.ifAny(
+                        List.of(new JobEvent.KindFound(table.fence(), clock.millis(), id.value(), kind)), onWritten);
             }
         }
-        return null;
+        return Optional.empty();
     }
 
-    /** Returns a journal write that counts the time of jobs with a limit, and stops those that have none left, or null. */
-    JournalLink.Write nextTimeWrite(JobTable table, Consumer<JobId> onWritten) {
+    /** Returns a journal write that counts the time of jobs with a limit, and stops those that have none left. */
+    Optional<JournalLink.Write> nextTimeWrite(JobTable table, Consumer<JobId> onWritten) {
         List<JobEvent> events = new ArrayList<>();
         long now = clock.millis();
         for (JobId id : runs.jobs()) {
@@ -103,11 +95,11 @@ record RunJournalEvents(ActiveRuns runs, Clock clock) {
             }
             onWritten.accept(new JobId(event.job()));
         });
-        return events.isEmpty() ? null : new JournalLink.Write(events, onCommit, null);
+        return JournalLink.Write.ifAny(events, onCommit);
     }
 
-    /** Returns a Running event for each STARTING job whose run has reported progress. */
-    List<JobEvent> runningEvents(JobTable table) {
+    /** Returns a write with a Running event for each STARTING job whose run has reported progress. */
+    Optional<JournalLink.Write> nextFirstStepsWrite(JobTable table, Consumer<JobId> onWritten) {
         List<JobEvent> events = new ArrayList<>();
         for (JobId id : runs.liveJobs()) {
             Job job = table.find(id);
@@ -131,7 +123,7 @@ record RunJournalEvents(ActiveRuns runs, Clock clock) {
                         unitProgress.unitsTotal()));
             }
         }
-        return events;
+        return JournalLink.Write.ifAny(events, () -> events.forEach(event -> onWritten.accept(new JobId(event.job()))));
     }
 
     /**

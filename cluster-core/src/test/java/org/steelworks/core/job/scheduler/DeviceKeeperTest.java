@@ -122,7 +122,9 @@ class DeviceKeeperTest {
     /** Commits all due writes, and returns their events. */
     private List<JobEvent> journal() {
         List<JobEvent> events = new ArrayList<>();
-        for (JournalLink.Write write = keeper.nextWrite(table); write != null; write = keeper.nextWrite(table)) {
+        for (JournalLink.Write write = keeper.nextWrite(table).orElse(null);
+                write != null;
+                write = keeper.nextWrite(table).orElse(null)) {
             events.addAll(write.events());
             assertThat(events).as("the writes must end").hasSizeLessThan(10);
             write.events().forEach(table::apply);
