@@ -10,7 +10,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -26,9 +25,7 @@ import org.steelworks.core.device.DeviceRecord;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.halving.Contender;
 import org.steelworks.core.halving.Contests;
-import org.steelworks.core.home.FolderCheck;
 import org.steelworks.core.id.JobId;
-import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.schedule.RunningTime;
 import org.steelworks.core.schedule.WorkerHours;
@@ -39,8 +36,9 @@ import org.steelworks.core.witness.Recovery;
 
 /**
  * The state that the job journal describes: all jobs, the record of devices, and which scheduler wrote last. It changes
- * only through {@link #apply}, so a replay, or a snapshot and the later events, gives the same table. It is not
- * thread-safe: the journal's actor builds it, and then hands it to the scheduler's actor.
+ * only through {@link #apply}, where {@link EventEffects} calls the operation that the event means. So a replay, or a
+ * snapshot and the later events, gives the same table. It is not thread-safe: the journal's actor builds it, and then
+ * hands it to the scheduler's actor.
  *
  * <p>An event with a fencing number below the highest one seen comes from a superseded scheduler, so it is counted and
  * ignored. Every other event advances the journal's clock. That clock is the version of each {@link JobRecord} that the
@@ -52,7 +50,7 @@ public final class JobTable {
     public record Submission(JobId job, String requestDigest) {}
 
     /** What the journal knows of a job besides its {@link Job}. A field is null until an event sets it. */
-    private static final class Details {
+    static final class Details {
         String clientKey;
         JobEvent.Regrouped generation;
         Integer unfinishedStarts;
@@ -396,7 +394,7 @@ public final class JobTable {
         }
         fence = event.fence();
         changed.add(Fact.MARK);
-        Effects effects = new Effects(mark);
+        EventEffects effects = new EventEffects(this, mark);
         mark = mark.advance(event.atMs());
         if (jobOf(event) != null) {
             touch(event.job(), mark.clock());
@@ -405,310 +403,112 @@ public final class JobTable {
         return this;
     }
 
-    /** What each event changes, after {@link #apply} has advanced the clock and the version of the event's job. */
-    private final class Effects implements JobEvent.Visitor {
-        private final JournalMark markBefore;
-
-        Effects(JournalMark markBefore) {
-            this.markBefore = markBefore;
+    void beginTerm(JobEvent.SchedulerStarted event, JournalMark markBefore) {
+        if (expectsAlive) {
+            skipDowntime(markBefore.term().lastEventMs(), event.atMs());
         }
+        mark = markBefore.begin(event.fence(), event.atMs()).advance(event.atMs());
+        expectsAlive = event.writesAlive();
+        schedulerAddress = event.node() == null ? "" : event.node();
+        schedulerName = event.name() == null ? schedulerAddress : event.name();
+    }
 
-        @Override
-        public void on(JobEvent.SchedulerStarted event) {
-            if (expectsAlive) {
-                skipDowntime(markBefore.term().lastEventMs(), event.atMs());
+    void recover(JobEvent.Recovered event) {
+        restore(event.jobs());
+        if (event.mark() != null) {
+            if (event.mark().term().lastEventMs() > mark.earlierEventMs()) {
+                skipDowntime(event.mark().term().lastEventMs(), mark.term().startedMs());
             }
-            mark = markBefore.begin(event.fence(), event.atMs()).advance(event.atMs());
-            expectsAlive = event.writesAlive();
-            schedulerAddress = event.node() == null ? "" : event.node();
-            schedulerName = event.name() == null ? schedulerAddress : event.name();
+            mark = mark.adopt(event.mark());
         }
+        restoredMs = Math.max(restoredMs, event.restoredMs());
+        recovery = event.report() == null ? recovery : event.report();
+    }
 
-        @Override
-        public void on(JobEvent.Recovered event) {
-            restore(event.jobs());
-            if (event.mark() != null) {
-                if (event.mark().term().lastEventMs() > mark.earlierEventMs()) {
-                    skipDowntime(event.mark().term().lastEventMs(), mark.term().startedMs());
-                }
-                mark = mark.adopt(event.mark());
-            }
-            restoredMs = Math.max(restoredMs, event.restoredMs());
-            recovery = event.report() == null ? recovery : event.report();
+    void acknowledge(JobEvent.Acknowledged event) {
+        acknowledgements = Acknowledgement.change(acknowledgements, event.added(), event.ended());
+    }
+
+    void changeDevices(JobEvent.DevicesChanged event) {
+        devices.apply(event.change());
+        devicesVersion = mark.clock();
+        changed.add(Fact.DEVICES);
+    }
+
+    void submit(JobEvent.Submitted event) {
+        touch(event.job(), mark.clock());
+        mark = mark.withLastOrder(Math.max(mark.lastOrder() + 1, order(new JobId(event.job()))));
+        Job job = Job.of(event, mark.lastOrder());
+        add(job, event.clientKey(), event.requestDigest());
+        if (event.halving() != null) {
+            contests.put(job.id(), job.group(), job.order(), Contender.of(event.halving()));
         }
+    }
 
-        @Override
-        public void on(JobEvent.Alive event) {
-            // It only advances the clock.
+    void remove(JobEvent.Deleted event) {
+        Job job = jobOf(event);
+        if (job == null) {
+            return;
         }
+        touch(event.job(), mark.clock() + JobRecord.DELETED);
+        // A withdrawn submission is repeated, so its sweep must wait for it.
+        Contests.Entry halving = job.state().ended() ? contests.remains(job.id(), mark.lastOrder()) : null;
+        delete(
+                job.id(),
+                new JobRecord.Deletion(
+                        job.submittedMs(),
+                        job.dir(),
+                        job.ownerName(),
+                        event.files(),
+                        schedulerName,
+                        event.kept(),
+                        halving));
+    }
 
-        @Override
-        public void on(JobEvent.Acknowledged event) {
-            acknowledgements = Acknowledgement.change(acknowledgements, event.added(), event.ended());
-        }
-
-        @Override
-        public void on(JobEvent.DevicesChanged event) {
-            devices.apply(event.change());
-            devicesVersion = mark.clock();
-            changed.add(Fact.DEVICES);
-        }
-
-        @Override
-        public void on(JobEvent.Submitted event) {
-            touch(event.job(), mark.clock());
-            mark = mark.withLastOrder(Math.max(mark.lastOrder() + 1, order(new JobId(event.job()))));
-            Job job = Job.of(event, mark.lastOrder());
-            add(job, event.clientKey(), event.requestDigest());
-            if (event.halving() != null) {
-                contests.put(job.id(), job.group(), job.order(), Contender.of(event.halving()));
-            }
-        }
-
-        @Override
-        public void on(JobEvent.Deleted event) {
-            Job job = jobOf(event);
-            if (job == null) {
-                return;
-            }
+    void move(JobEvent.Moved event) {
+        changeJob(event, job -> job.moved(event));
+        if (deletions.computeIfPresent(new JobId(event.job()), (id, deletion) -> deletion.in(event.dir())) != null) {
             touch(event.job(), mark.clock() + JobRecord.DELETED);
-            // A withdrawn submission is repeated, so its sweep must wait for it.
-            Contests.Entry halving = job.state().ended() ? contests.remains(job.id(), mark.lastOrder()) : null;
-            delete(
-                    job.id(),
-                    new JobRecord.Deletion(
-                            job.submittedMs(),
-                            job.dir(),
-                            job.ownerName(),
-                            event.files(),
-                            schedulerName,
-                            event.kept(),
-                            halving));
         }
+    }
 
-        @Override
-        public void on(JobEvent.Moved event) {
-            changeJob(event, job -> job.moved(event));
-            if (deletions.computeIfPresent(new JobId(event.job()), (id, deletion) -> deletion.in(event.dir()))
-                    != null) {
-                touch(event.job(), mark.clock() + JobRecord.DELETED);
-            }
-        }
+    void place(JobEvent.Placed event) {
+        mark = mark.withNextPlace();
+        changeJob(event, job -> job.withPlace(mark.placeCount()));
+    }
 
-        @Override
-        public void on(JobEvent.Revised event) {
-            changeJob(event, job -> job.revised(event));
-        }
+    void overtake(JobEvent.Overtook event) {
+        overtakers.add(new JobId(event.job()));
+        changeJob(event, job -> job.aheadOf(event.others().stream().map(JobId::new)));
+    }
 
-        @Override
-        public void on(JobEvent.Launched event) {
-            detailsToChange(new JobId(event.job())).result = null;
-            changeJob(event, job -> job.launched(event.attempt(), event.workers(), event.atMs()));
+    void limitTime(JobEvent.TimeLimited event) {
+        Job job = jobOf(event);
+        if (job != null) {
+            times.putIfAbsent(job.id(), new RunningTime(event.seconds(), 0, event.atMs(), false));
+            countTime(job);
+            times.put(job.id(), times.get(job.id()).withLimit(event.seconds()));
         }
-
-        @Override
-        public void on(JobEvent.StartsCounted event) {
-            changeDetails(event, known -> known.unfinishedStarts = event.unfinished());
-        }
-
-        @Override
-        public void on(JobEvent.Running event) {
-            detailsToChange(new JobId(event.job())).repair = false;
-            changeJob(event, job -> job.running(event));
-        }
-
-        @Override
-        public void on(JobEvent.Regrouped event) {
-            Job job = jobOf(event);
-            if (job != null && job.state().active() && event.workers() > 0) {
-                countWorkers(job, event.workers());
-            }
-            changeDetails(event, known -> known.generation = event);
-        }
-
-        @Override
-        public void on(JobEvent.StopAsked event) {
-            changeJob(event, job -> job.withState(JobState.STOPPING, stoppingReason(job), event.atMs()));
-        }
-
-        @Override
-        public void on(JobEvent.Stopped event) {
-            noteCheckpoint(event, event.step());
-            changeJob(
-                    event,
-                    job -> job.ended(
-                            JobState.STOPPED,
-                            event.step(),
-                            RunCommand.causeOf(job.stopCommand(), ReasonCode.STOPPED.of()),
-                            event.atMs()));
-        }
-
-        @Override
-        public void on(JobEvent.Failed event) {
-            changeJob(event, job -> job.ended(JobState.FAILED, event.step(), event.cause(), event.atMs()));
-        }
-
-        @Override
-        public void on(JobEvent.Succeeded event) {
-            noteCheckpoint(event, event.step());
-            changeJob(event, job -> job.ended(JobState.SUCCEEDED, event.step(), event.caveat(), event.atMs()));
-        }
-
-        @Override
-        public void on(JobEvent.Interrupted event) {
-            changeJob(event, job -> job.withState(JobState.STOPPED, ReasonCode.INTERRUPTED.of(), event.atMs()));
-        }
-
-        @Override
-        public void on(JobEvent.Paused event) {
-            noteCheckpoint(event, FolderCheck.isObstacle(event.cause()) ? 0 : event.step());
-            detailsToChange(new JobId(event.job())).unfinishedStarts = null;
-            changeJob(event, job -> job.paused(event));
-        }
-
-        @Override
-        public void on(JobEvent.Resumed event) {
-            Details known = detailsToChange(new JobId(event.job()));
-            Job before = jobOf(event);
-            if (before != null
-                    && before.state() == JobState.SUCCEEDED
-                    && (!before.lacksReport() || trust(before.id()).hasStepsToRepeat())) {
-                known.repair = true;
-            }
-            known.unfinishedStarts = null;
-            changeJob(event, job -> job.resumed(event.newChapter(), event.atMs()));
-        }
-
-        @Override
-        public void on(JobEvent.Measured event) {
-            changeJob(event, job -> job.withResults(event.results()));
-        }
-
-        @Override
-        public void on(JobEvent.PriorityChanged event) {
-            changeJob(event, job -> job.prioritized(event.priority()));
-        }
-
-        @Override
-        public void on(JobEvent.Scaled event) {
-            changeJob(event, job -> job.scaled(event.workers()));
-        }
-
-        @Override
-        public void on(JobEvent.Limited event) {
-            changeJob(event, job -> job.limited(event.workers()));
-        }
-
-        @Override
-        public void on(JobEvent.Widened event) {
-            changeJob(event, job -> job.withWorkers(event.workers()));
-        }
-
-        @Override
-        public void on(JobEvent.Narrowed event) {
-            changeJob(event, job -> job.withWorkers(event.workers()));
-        }
-
-        @Override
-        public void on(JobEvent.Placed event) {
-            mark = mark.withNextPlace();
-            changeJob(event, job -> job.withPlace(mark.placeCount()));
-        }
-
-        @Override
-        public void on(JobEvent.Overtook event) {
-            overtakers.add(new JobId(event.job()));
-            changeJob(event, job -> job.aheadOf(event.others().stream().map(JobId::new)));
-        }
-
-        @Override
-        public void on(JobEvent.Exempted event) {
-            changeJob(event, job -> job.withExempt(event.exempt()));
-        }
-
-        @Override
-        public void on(JobEvent.KindChosen event) {
-            changeDetails(event, known -> known.chosenKind = event.kind());
-        }
-
-        @Override
-        public void on(JobEvent.KindFound event) {
-            changeDetails(event, known -> known.ownKind = event.kind());
-        }
-
-        @Override
-        public void on(JobEvent.Assessed event) {
-            Job job = jobOf(event);
-            if (job == null) {
-                return;
-            }
-            // Only a new doubt counts, so that a point that cannot be repaired does not start for ever.
-            if (Contender.voidsScore(event.trust()) && !Contender.voidsScore(trust(job.id()))) {
-                contests.change(job.id(), Contender::unscored);
-            }
-            changeDetails(event, known -> known.trust = event.trust());
-        }
-
-        @Override
-        public void on(JobEvent.Scored event) {
-            Job job = jobOf(event);
-            if (job != null) {
-                contests.change(job.id(), contender -> contender.scored(event.cost()));
-            }
-        }
-
-        @Override
-        public void on(JobEvent.Judged event) {
-            Job job = jobOf(event);
-            if (job != null) {
-                contests.change(job.id(), contender -> contender.judged(event.kept()));
-                replace(event, before -> before.judged(event));
-            }
-        }
-
-        @Override
-        public void on(JobEvent.TimeLimited event) {
-            Job job = jobOf(event);
-            if (job != null) {
-                times.putIfAbsent(job.id(), new RunningTime(event.seconds(), 0, event.atMs(), false));
-                countTime(job);
-                times.put(job.id(), times.get(job.id()).withLimit(event.seconds()));
-            }
-            leaveSweepIfEnded(event);
-        }
-
-        @Override
-        public void on(JobEvent.TimeCounted event) {
-            Optional.ofNullable(jobOf(event)).ifPresent(JobTable.this::countTime);
-            leaveSweepIfEnded(event);
-        }
-
-        @Override
-        public void on(JobEvent.TimeRanOut event) {
-            changeJob(
-                    event,
-                    job -> job.withState(
-                            JobState.STOPPING, event.cause().withDetail(stoppingReason(job)), event.atMs()));
-        }
+        leaveSweepIfEnded(event);
     }
 
     /** Null if the event names no job, or one that the table lacks. */
-    private Job jobOf(JobEvent event) {
+    Job jobOf(JobEvent event) {
         return event.job().isEmpty() ? null : find(new JobId(event.job()));
     }
 
-    private void changeJob(JobEvent event, UnaryOperator<Job> change) {
+    void changeJob(JobEvent event, UnaryOperator<Job> change) {
         replace(event, change);
         leaveSweepIfEnded(event);
     }
 
-    private void changeDetails(JobEvent event, Consumer<Details> change) {
+    void changeDetails(JobEvent event, Consumer<Details> change) {
         change.accept(detailsToChange(new JobId(event.job())));
         leaveSweepIfEnded(event);
     }
 
     /** Only the end of its node stops a point without taking it out of its sweep. */
-    private void leaveSweepIfEnded(JobEvent event) {
+    void leaveSweepIfEnded(JobEvent event) {
         Job job = jobOf(event);
         if (job == null) {
             return;
@@ -722,15 +522,11 @@ public final class JobTable {
     }
 
     /** Notes the checkpoint with which a run ends. A job that is stopped in the queue has saved nothing. */
-    private void noteCheckpoint(JobEvent end, long step) {
+    void noteCheckpoint(JobEvent end, long step) {
         Job job = jobOf(end);
         if (job != null && job.isTraining() && job.state().active() && step > 0) {
             detailsToChange(job.id()).result = new JobRecord.Result(step, schedulerName);
         }
-    }
-
-    private static Reason stoppingReason(Job job) {
-        return job.isTraining() ? ReasonCode.STOP_SAVES.of() : ReasonCode.STOP_DROPS_UNITS.of();
     }
 
     private void skipDowntime(long lastEventMs, long startedMs) {
@@ -740,7 +536,7 @@ public final class JobTable {
     }
 
     /** Changes an event's job, and what follows from its state: worker hours, running time and overtaking. */
-    private void replace(JobEvent event, UnaryOperator<Job> change) {
+    void replace(JobEvent event, UnaryOperator<Job> change) {
         Job before = jobOf(event);
         if (before == null) {
             return;
@@ -765,7 +561,7 @@ public final class JobTable {
         }
     }
 
-    private void countWorkers(Job job, int workers) {
+    void countWorkers(Job job, int workers) {
         workerHours.set(job.id(), job.ownerName(), workers, lastEventMs());
     }
 
@@ -780,7 +576,7 @@ public final class JobTable {
     }
 
     /** A pipeline's time runs only while that of a stage would. */
-    private void countTime(Job job) {
+    void countTime(Job job) {
         if (times.containsKey(job.id())) {
             boolean runs = job.state().active()
                     && (!job.hasStages() || !activeStages(job).isEmpty());
@@ -828,7 +624,7 @@ public final class JobTable {
         return known == null ? new Details() : known;
     }
 
-    private Details detailsToChange(JobId id) {
+    Details detailsToChange(JobId id) {
         return details.computeIfAbsent(id, key -> new Details());
     }
 }
