@@ -60,58 +60,6 @@ public record JobView(
         RunningTime time)
         implements JobMessage {
 
-    /** Creates the view of a job without a time limit. */
-    public JobView(
-            JobId id,
-            String name,
-            String kind,
-            JobState state,
-            Reason cause,
-            int priority,
-            long step,
-            long steps,
-            Double loss,
-            Double tokensPerSecond,
-            long generation,
-            int workers,
-            String dir,
-            long submittedMs,
-            long changedMs,
-            Cleaning cleaning,
-            JobOwner owner,
-            long lostSteps,
-            Training training,
-            String group,
-            boolean exempt,
-            Results results,
-            Trust trust) {
-        this(
-                id,
-                name,
-                kind,
-                state,
-                cause,
-                priority,
-                step,
-                steps,
-                loss,
-                tokensPerSecond,
-                generation,
-                workers,
-                dir,
-                submittedMs,
-                changedMs,
-                cleaning,
-                owner,
-                lostSteps,
-                training,
-                group,
-                exempt,
-                results,
-                trust,
-                null);
-    }
-
     /** The cause in English. */
     public String reason() {
         return cause.english();

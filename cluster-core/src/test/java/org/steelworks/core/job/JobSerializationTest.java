@@ -231,6 +231,7 @@ class JobSerializationTest {
                 null,
                 false,
                 JobView.Results.NONE,
+                null,
                 null);
         kit.serializationTestKit()
                 .verifySerialization(

@@ -37,7 +37,8 @@ class JobViewTest {
                 null,
                 false,
                 results,
-                trust);
+                trust,
+                null);
     }
 
     private static LeadingMetric leading(JobView.Training training) {

@@ -82,6 +82,7 @@ final class JobWatch {
                 null,
                 false,
                 JobView.Results.NONE,
+                null,
                 null);
     }
 

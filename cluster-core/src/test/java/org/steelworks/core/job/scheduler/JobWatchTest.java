@@ -39,6 +39,7 @@ class JobWatchTest {
                 null,
                 false,
                 JobView.Results.NONE,
+                null,
                 null);
     }
 

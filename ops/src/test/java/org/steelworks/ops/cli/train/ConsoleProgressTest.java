@@ -158,6 +158,7 @@ class ConsoleProgressTest {
                 null,
                 false,
                 JobView.Results.NONE,
+                null,
                 null);
     }
 }

@@ -36,6 +36,7 @@ class StageRuleTest {
                 null,
                 false,
                 JobView.Results.NONE,
+                null,
                 null);
     }
 

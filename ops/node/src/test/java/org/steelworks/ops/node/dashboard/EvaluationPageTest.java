@@ -48,6 +48,7 @@ class EvaluationPageTest {
                 null,
                 false,
                 JobView.Results.NONE,
+                null,
                 null);
     }
 

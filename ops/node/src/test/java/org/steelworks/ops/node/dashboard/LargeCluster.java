@@ -264,6 +264,7 @@ final class LargeCluster {
                 null,
                 false,
                 JobView.Results.NONE,
+                null,
                 null);
     }
 }

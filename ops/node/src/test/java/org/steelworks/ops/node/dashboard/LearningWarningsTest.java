@@ -58,6 +58,7 @@ class LearningWarningsTest {
                 null,
                 false,
                 JobView.Results.NONE,
+                null,
                 null);
         SampleCluster cluster = new SampleCluster();
         return RunPage.render(

@@ -50,6 +50,7 @@ class PreprocessingPageTest {
                 null,
                 false,
                 JobView.Results.NONE,
+                null,
                 null);
     }
 

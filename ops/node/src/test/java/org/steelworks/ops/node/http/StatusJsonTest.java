@@ -59,7 +59,8 @@ class StatusJsonTest {
                     ReasonCode.TRUST_DEVICE_WRONG.of(1, "a/w0", "sft-0000"),
                     1,
                     false,
-                    List.of("GPU-7")));
+                    List.of("GPU-7")),
+            null);
     private static final JobView MINIMAL_JOB = new JobView(
             new JobId("eval-0002"),
             "exam",
@@ -83,6 +84,7 @@ class StatusJsonTest {
             null,
             false,
             JobView.Results.NONE,
+            null,
             null);
     private static final ClusterSnapshot CLUSTER = new ClusterSnapshot(
             9,

@@ -82,6 +82,7 @@ class JobMetersActorTest {
                         null,
                         false,
                         JobView.Results.NONE,
+                        null,
                         null));
     }
 

@@ -84,6 +84,7 @@ class MetersTest {
                         null,
                         false,
                         JobView.Results.NONE,
+                        null,
                         null)),
                 List.of(
                         new ActorView(

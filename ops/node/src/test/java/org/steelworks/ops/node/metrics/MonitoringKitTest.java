@@ -74,6 +74,7 @@ class MonitoringKitTest {
                 null,
                 false,
                 JobView.Results.NONE,
+                null,
                 null);
         RunFacts saved = new RunFacts(
                 1, 7, 1, 0.5, 0, 1, 5, 5, 0, Reason.NONE, new ProgressSignals(0, 0, Reason.NONE), List.of());

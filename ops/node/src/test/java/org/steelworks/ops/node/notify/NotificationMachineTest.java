@@ -49,6 +49,7 @@ class NotificationMachineTest {
                 null,
                 false,
                 JobView.Results.NONE,
+                null,
                 null);
     }
 

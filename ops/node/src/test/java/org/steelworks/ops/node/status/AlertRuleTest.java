@@ -217,6 +217,7 @@ class AlertRuleTest {
                 null,
                 false,
                 JobView.Results.NONE,
+                null,
                 null);
         history.job(jobs.put("pretrain-0001", view), view, START_MS + elapsedMs);
     }
@@ -351,6 +352,7 @@ class AlertRuleTest {
                 null,
                 false,
                 JobView.Results.NONE,
+                null,
                 null);
         history.job(jobs.put("prepare-0001", view), view, START_MS + elapsedMs);
     }

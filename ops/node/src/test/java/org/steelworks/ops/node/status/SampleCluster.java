@@ -111,7 +111,8 @@ public final class SampleCluster {
                 group,
                 false,
                 JobView.Results.NONE,
-                trust);
+                trust,
+                null);
         jobs.put(id, job);
         return job;
     }

@@ -101,6 +101,7 @@ class StatusBoardActorTest {
                 null,
                 false,
                 JobView.Results.NONE,
+                null,
                 null);
     }
 
@@ -236,6 +237,7 @@ class StatusBoardActorTest {
                 null,
                 false,
                 JobView.Results.NONE,
+                null,
                 null)));
 
         assertThat(snapshot().workers())

@@ -61,6 +61,7 @@ class DownloadButtonTest {
                 null,
                 false,
                 JobView.Results.NONE,
+                null,
                 null);
         Html html = new Html();
         DownloadButton.renderForms(

@@ -43,6 +43,7 @@ class JobListSectionTest {
                 null,
                 false,
                 JobView.Results.NONE,
+                null,
                 null);
     }
 
@@ -71,6 +72,7 @@ class JobListSectionTest {
                 group,
                 false,
                 JobView.Results.NONE,
+                null,
                 null);
     }
 
