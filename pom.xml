@@ -343,7 +343,8 @@
             <configuration>
               <rules>
                 <requireJavaVersion><version>[17,)</version><message>Steelworks builds with JDK 17 or newer: set JAVA_HOME to one.</message></requireJavaVersion>
-                <requireMavenVersion><version>[3.8.7,)</version></requireMavenVersion>
+                <!-- Ubuntu 22.04 has this version. -->
+                <requireMavenVersion><version>[3.6.3,)</version></requireMavenVersion>
                 <requirePluginVersions><unCheckedPluginList>org.apache.maven.plugins:maven-site-plugin</unCheckedPluginList></requirePluginVersions>
               </rules>
             </configuration>
