@@ -250,6 +250,9 @@ Give --slice K, or give -Dtest without --long: it includes the class's long test
     if [ "$mode" = cuda ]; then
         ensure_venv
         ensure_program g++ g++ "the stand-in for a GPU"
+        ensure_program git git "the notebook"
+        ensure_program pgrep procps "the notebook"
+        "$home/.ci/jupyter" || fail "Jupyter could not be installed"
     fi
     if [ "$mode" = long ] && long_rows | rows_use "$home" S3Server; then
         "$home/.ci/s3-tools" >/dev/null || fail "SeaweedFS could not be installed"
