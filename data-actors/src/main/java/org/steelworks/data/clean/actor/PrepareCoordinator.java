@@ -318,9 +318,9 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
                 }
             }
             case UNFIT -> {
-                // A node refuses each of its attempts, so report only the first.
+                // A node refuses each of its attempts, also after every pause, so report each reason only once.
                 WorkDispatcher.Refusal refusal = dispatcher.onRefused(host, returned.reason());
-                if (refusal.isNew()) {
+                if (nodes.markReported(host, returned.reason())) {
                     reportNodeEvent(EventType.REFUSED, host, Reason.plain(returned.reason()));
                     reportMoved(attempt, ReasonCode.UNIT_REFUSED.of());
                 }

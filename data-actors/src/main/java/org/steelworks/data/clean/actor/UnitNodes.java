@@ -1,6 +1,8 @@
 package org.steelworks.data.clean.actor;
 
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -16,12 +18,19 @@ import org.steelworks.core.reason.ReasonCode;
  */
 final class UnitNodes {
     private final Map<String, ActorRef<UnitHost.Command>> hosts = new TreeMap<>();
+    private final Map<String, Set<String>> reportedRefusals = new HashMap<>();
 
     /** Replaces the hosts, and returns their IDs in order. A removed host may only be slow, and can reappear. */
     List<String> update(Set<ActorRef<UnitHost.Command>> reachable) {
         hosts.clear();
         reachable.forEach(host -> hosts.put(hostId(host), host));
+        reportedRefusals.keySet().retainAll(hosts.keySet());
         return List.copyOf(hosts.keySet());
+    }
+
+    /** Records a refusal as reported, and returns whether the host gives this reason for the first time since it joined. */
+    boolean markReported(String hostId, String reason) {
+        return reportedRefusals.computeIfAbsent(hostId, key -> new HashSet<>()).add(reason);
     }
 
     /** Returns the host with this ID, or null if it is unreachable. */

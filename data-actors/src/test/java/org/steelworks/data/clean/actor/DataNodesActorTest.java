@@ -11,8 +11,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -251,6 +253,27 @@ class DataNodesActorTest {
                 })
                 .build());
         kit.system().receptionist().tell(Receptionist.register(UnitHost.KEY, host));
+    }
+
+    @Test
+    void shouldReportARefusalOnceAlthoughTheNodeIsRetried() {
+        Set<String> attempts = ConcurrentHashMap.newKeySet();
+        // The busy replies make the coordinator retry the node after one second instead of twenty.
+        registerStubHost(attempt -> {
+            attempts.add(attempt);
+            return attempt.matches(".*[13579]")
+                    ? new UnitReport.Returned(attempt, UnitReport.Why.UNFIT, "the input file x is missing there")
+                    : new UnitReport.Returned(attempt, UnitReport.Why.BUSY, "it has no free thread");
+        });
+
+        PrepareRun run = startOnDataNodes("out");
+        Awaitility.await().atMost(TIMEOUT).until(() -> attempts.size() > 2 * PrepareCoordinator.MAX_CONCURRENT_UNITS);
+        run.stop();
+
+        assertThatThrownBy(() -> PrepareResults.awaitReport(run)).hasMessageContaining("was stopped");
+        assertThat(nodeEvents)
+                .extracting(NodeEvent::type)
+                .containsExactly(EventType.JOINED, EventType.REFUSED, EventType.MOVED);
     }
 
     @Test
