@@ -26,16 +26,32 @@ public final class ChangeRule {
 
     public sealed interface Outcome {}
 
+    /** What the scheduler does with the job's run or folder once a change is committed. */
+    public enum FollowUp {
+        NONE,
+        /** The new maximum applies at once, even if the run has only just got its workers. */
+        RELEASE_HOLD,
+        /** The job returns to the queue, so a run that it still has must end. */
+        REMOVE_RUN,
+        /** The job has stopped while it was paused, so no run tells its folder. */
+        NOTE_END
+    }
+
     /**
      * The job changes.
      *
      * @param commandAfterCommit the command to send to its run once the event is committed, or null
      * @param further the events that are committed together with {@code event}, after it
      */
-    public record Change(Job job, JobEvent event, RunCommand commandAfterCommit, List<JobEvent> further)
+    public record Change(
+            Job job, JobEvent event, RunCommand commandAfterCommit, List<JobEvent> further, FollowUp followUp)
             implements Outcome {
         public Change(Job job, JobEvent event, RunCommand commandAfterCommit) {
-            this(job, event, commandAfterCommit, List.of());
+            this(job, event, commandAfterCommit, List.of(), FollowUp.NONE);
+        }
+
+        public Change then(FollowUp next) {
+            return new Change(job, event, commandAfterCommit, further, next);
         }
 
         Change and(JobEvent next) {
@@ -43,7 +59,8 @@ public final class ChangeRule {
                     job,
                     event,
                     commandAfterCommit,
-                    Stream.concat(further.stream(), Stream.of(next)).toList());
+                    Stream.concat(further.stream(), Stream.of(next)).toList(),
+                    followUp);
         }
 
         public List<JobEvent> events() {
@@ -67,7 +84,9 @@ public final class ChangeRule {
         }
         String id = job.id().value();
         return switch (job.state()) {
-            case QUEUED -> new Change(job, new JobEvent.Stopped(table.fence(), nowMs, id, job.step()), null);
+            case QUEUED ->
+                new Change(job, new JobEvent.Stopped(table.fence(), nowMs, id, job.step()), null)
+                        .then(job.isPaused() ? FollowUp.NOTE_END : FollowUp.NONE);
             case STARTING, RUNNING ->
                 new Change(job, new JobEvent.StopAsked(table.fence(), nowMs, id), new RunCommand.Stop());
             case STOPPING -> new Unchanged(job, job.stopCommand());
@@ -105,7 +124,8 @@ public final class ChangeRule {
         }
 
         return new Change(
-                job, new JobEvent.Resumed(table.fence(), nowMs, job.id().value(), resume.newChapter()), null);
+                        job, new JobEvent.Resumed(table.fence(), nowMs, job.id().value(), resume.newChapter()), null)
+                .then(FollowUp.REMOVE_RUN);
     }
 
     /**
@@ -197,12 +217,10 @@ public final class ChangeRule {
                     "Ask for fewer workers");
         }
         String id = job.id().value();
-        return new Change(
-                job,
-                policy == Policy.QUEUE && token == null
-                        ? new JobEvent.Scaled(table.fence(), nowMs, id, scale.workers())
-                        : new JobEvent.Limited(table.fence(), nowMs, id, scale.workers()),
-                null);
+        return policy == Policy.QUEUE && token == null
+                ? new Change(job, new JobEvent.Scaled(table.fence(), nowMs, id, scale.workers()), null)
+                : new Change(job, new JobEvent.Limited(table.fence(), nowMs, id, scale.workers()), null)
+                        .then(FollowUp.RELEASE_HOLD);
     }
 
     public static Refuse unknown(JobId job) {

@@ -97,9 +97,11 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
             Job job = table.find(resume.job());
             ChangeRule.Outcome resumed = resume.newChapter() && job != null && allocator.waitsForOwnKind(table, job)
                     ? new ChangeRule.Change(
-                            job,
-                            new JobEvent.Resumed(table.fence(), now, job.id().value(), true),
-                            null)
+                                    job,
+                                    new JobEvent.Resumed(
+                                            table.fence(), now, job.id().value(), true),
+                                    null)
+                            .then(ChangeRule.FollowUp.REMOVE_RUN)
                     : ChangeRule.resume(table, resume, now);
             return ChangeRule.withTimeLimit(table, resumed, resume.timeLimitSeconds(), resume.limitedBy());
         } else if (change instanceof JobScheduler.Delete delete) {

@@ -255,17 +255,23 @@ final class JobRequests {
                     if (runCommand != null) {
                         runs.tell(id, runCommand);
                     }
-                    if (event instanceof JobEvent.Limited && runs.find(id) != null) {
-                        runs.find(id).hold().release();
-                    } else if (event instanceof JobEvent.Resumed) {
-                        runs.remove(id);
-                    } else if (event instanceof JobEvent.Stopped && before.isPaused()) {
-                        noteEndWithoutRun(before, ReasonCode.STOP_REQUESTED.of());
-                    }
+                    followUp(accepted).run();
                     restartIfScaledBelowMinimum(id);
                     answer(request, new JobAnswer.Accepted(view(id), event instanceof JobEvent.Submitted));
                 },
                 request));
+    }
+
+    private Runnable followUp(ChangeRule.Change accepted) {
+        JobId id = accepted.job().id();
+        return switch (accepted.followUp()) {
+            case NONE -> () -> {};
+            case RELEASE_HOLD ->
+                () -> Optional.ofNullable(runs.find(id))
+                        .ifPresent(slot -> slot.hold().release());
+            case REMOVE_RUN -> () -> runs.remove(id);
+            case NOTE_END -> () -> noteEndWithoutRun(accepted.job(), ReasonCode.STOP_REQUESTED.of());
+        };
     }
 
     /** Tells the folder of a job that has stopped while it was paused. */

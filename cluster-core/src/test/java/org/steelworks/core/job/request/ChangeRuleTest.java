@@ -23,6 +23,7 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobTable;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.TestJob;
+import org.steelworks.core.job.request.ChangeRule.FollowUp;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.schedule.Policy;
@@ -110,6 +111,10 @@ public class ChangeRuleTest {
         table.apply(new JobEvent.Resumed(FENCE, 7, ID, false));
         assertChanges(table, ChangeRule.stop(table, stop, NOW), new JobEvent.Stopped(FENCE, NOW, ID, 9));
 
+        table.apply(new JobEvent.Paused(FENCE, 7, ID, 9, Reason.plain("another job needs its workers")));
+        assertChanges(
+                table, ChangeRule.stop(table, stop, NOW), new JobEvent.Stopped(FENCE, NOW, ID, 9), FollowUp.NOTE_END);
+
         table.apply(new JobEvent.Launched(FENCE, 7, ID, 2, 2));
         JobEvent asked = new JobEvent.StopAsked(FENCE, NOW, ID);
         assertThat(ChangeRule.stop(table, stop, NOW))
@@ -129,7 +134,8 @@ public class ChangeRuleTest {
         assertChanges(
                 table,
                 ChangeRule.resume(table, new JobScheduler.Resume(JOB, newChapter, null, null), NOW),
-                new JobEvent.Resumed(FENCE, NOW, ID, newChapter));
+                new JobEvent.Resumed(FENCE, NOW, ID, newChapter),
+                FollowUp.REMOVE_RUN);
     }
 
     @Test
@@ -152,7 +158,8 @@ public class ChangeRuleTest {
         }
         JobEvent resumed = new JobEvent.Resumed(FENCE, NOW, ID, false);
 
-        assertChanges(table, ChangeRule.resume(table, new JobScheduler.Resume(JOB, null), NOW), resumed);
+        assertChanges(
+                table, ChangeRule.resume(table, new JobScheduler.Resume(JOB, null), NOW), resumed, FollowUp.REMOVE_RUN);
 
         table.apply(resumed);
         assertThat(table.isRepair(JOB)).isEqualTo(doubtful);
@@ -252,11 +259,16 @@ public class ChangeRuleTest {
         JobTable table = tableWith(JobState.RUNNING);
 
         assertChanges(table, scale(table, 1, null, Policy.QUEUE), new JobEvent.Scaled(FENCE, NOW, ID, 1));
-        assertChanges(table, scale(table, 5, null, Policy.SHARE), new JobEvent.Limited(FENCE, NOW, ID, 5));
+        assertChanges(
+                table,
+                scale(table, 5, null, Policy.SHARE),
+                new JobEvent.Limited(FENCE, NOW, ID, 5),
+                FollowUp.RELEASE_HOLD);
         assertChanges(
                 table,
                 scale(table, 6, new JobOwner("ada", 1, 0), Policy.QUEUE),
-                new JobEvent.Limited(FENCE, NOW, ID, 6));
+                new JobEvent.Limited(FENCE, NOW, ID, 6),
+                FollowUp.RELEASE_HOLD);
     }
 
     @Test
@@ -273,7 +285,11 @@ public class ChangeRuleTest {
     }
 
     private static void assertChanges(JobTable table, ChangeRule.Outcome outcome, JobEvent event) {
-        assertThat(outcome).isEqualTo(new ChangeRule.Change(table.find(JOB), event, null));
+        assertChanges(table, outcome, event, FollowUp.NONE);
+    }
+
+    private static void assertChanges(JobTable table, ChangeRule.Outcome outcome, JobEvent event, FollowUp followUp) {
+        assertThat(outcome).isEqualTo(new ChangeRule.Change(table.find(JOB), event, null).then(followUp));
     }
 
     public static void assertRefuses(ChangeRule.Outcome outcome, Cause cause, String... words) {

@@ -26,6 +26,7 @@ import org.steelworks.core.job.RecipeSource;
 import org.steelworks.core.job.Recipes;
 import org.steelworks.core.job.TestJob;
 import org.steelworks.core.job.request.ChangeRule;
+import org.steelworks.core.job.request.ChangeRule.FollowUp;
 import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.schedule.Policy;
@@ -297,9 +298,17 @@ class JobChangesTest {
         assertChanges(new JobScheduler.Stop(job, null), job, new JobEvent.Stopped(FENCE, now, id, 0));
         assertChanges(new JobScheduler.Exempt(job, true, null), job, new JobEvent.Exempted(FENCE, now, id, true));
         assertChanges(new JobScheduler.SetPriority(job, 5, null), job, new JobEvent.PriorityChanged(FENCE, now, id, 5));
-        assertChanges(new JobScheduler.Scale(job, 2, null, null), job, new JobEvent.Limited(FENCE, now, id, 2));
+        assertChanges(
+                new JobScheduler.Scale(job, 2, null, null),
+                job,
+                new JobEvent.Limited(FENCE, now, id, 2),
+                FollowUp.RELEASE_HOLD);
         cluster.stop(job);
-        assertChanges(new JobScheduler.Resume(job, null), job, new JobEvent.Resumed(FENCE, now, id, false));
+        assertChanges(
+                new JobScheduler.Resume(job, null),
+                job,
+                new JobEvent.Resumed(FENCE, now, id, false),
+                FollowUp.REMOVE_RUN);
         assertChanges(
                 new JobScheduler.Delete(job, true, null), job, new JobEvent.Deleted(FENCE, now, id, true, List.of()));
         assertChanges(
@@ -318,12 +327,18 @@ class JobChangesTest {
 
         cluster.setSlots(AllocatorFixture.H100);
 
-        assertChanges(newChapter, job, new JobEvent.Resumed(FENCE, cluster.nowMs, job.value(), true));
+        assertChanges(
+                newChapter, job, new JobEvent.Resumed(FENCE, cluster.nowMs, job.value(), true), FollowUp.REMOVE_RUN);
         assertRefuses(decide(new JobScheduler.Resume(job, null)), Cause.WRONG_STATE, "RUNNING");
         assertRefuses(decide(new JobScheduler.Resume(new JobId("none"), true, null, null)), Cause.NOT_FOUND, "none");
     }
 
     private void assertChanges(JobScheduler.Change request, JobId job, JobEvent event) throws IOException {
-        assertThat(decide(request)).isEqualTo(new ChangeRule.Change(table.find(job), event, null));
+        assertChanges(request, job, event, FollowUp.NONE);
+    }
+
+    private void assertChanges(JobScheduler.Change request, JobId job, JobEvent event, FollowUp followUp)
+            throws IOException {
+        assertThat(decide(request)).isEqualTo(new ChangeRule.Change(table.find(job), event, null).then(followUp));
     }
 }
