@@ -43,6 +43,10 @@ public final class MetricsIndex {
     private record State(
             long position, List<String> names, long blockLines, Map<Long, Long> rewinds, List<byte[]> blocks) {}
 
+    private interface BlockReader {
+        void read(MetricsTail part, StepBlock block, MetricsTail.LineConsumer lines) throws IOException;
+    }
+
     private final Path file;
     private final Bookmark bookmark;
     private final MetricsTail tail;
@@ -242,12 +246,15 @@ public final class MetricsIndex {
                         .mapToDouble(block -> linesInside(block, window))
                         .sum())
                 <= MAX_EXACT_STEPS) {
-            return exactLines(inside, step -> step > after);
+            return exactLines(
+                    inside,
+                    step -> step > after,
+                    (part, block, lines) -> part.readRange(block.start(), block.end(), lines));
         }
         NavigableSet<Long> chosen = stepsOfLastValues();
         chosen.add(Math.max(after + 1, firstStep()));
         curves(window, names).points().values().forEach(curve -> curve.forEach(point -> chosen.add(point.step())));
-        return exactLines(chosen.tailSet(after, false));
+        return exactLines(new TreeSet<>(chosen.tailSet(after, false)));
     }
 
     /** Returns the exact lines that hold each metric's last value, such as the newest step and the newest validated one. */
@@ -273,15 +280,24 @@ public final class MetricsIndex {
     }
 
     private List<StepMetrics> exactLines(NavigableSet<Long> steps) throws IOException {
-        return exactLines(blocks.stream().filter(block -> block.hasAny(steps)).toList(), steps::contains);
+        List<StepBlock> where =
+                blocks.stream().filter(block -> !block.among(steps).isEmpty()).toList();
+        return exactLines(where, steps::contains, (part, block, lines) -> {
+            if (rewinds.hasAnyBetween(block.start(), block.end())) {
+                part.readRange(block.start(), block.end(), lines);
+            } else {
+                part.readAround(new TreeSet<>(block.among(steps)), block.start(), block.end(), lines);
+            }
+        });
     }
 
     /** Reads lines from the file, because the blocks hold neither whole lines nor the last bits of a value. */
-    private List<StepMetrics> exactLines(List<StepBlock> where, LongPredicate wanted) throws IOException {
+    private List<StepMetrics> exactLines(List<StepBlock> where, LongPredicate wanted, BlockReader reader)
+            throws IOException {
         List<StepMetrics> steps = new ArrayList<>();
         MetricsTail part = new MetricsTail(file);
         for (StepBlock block : Files.isRegularFile(file) ? where : List.<StepBlock>of()) {
-            part.readRange(block.start(), block.end(), text -> {
+            reader.read(part, block, text -> {
                 long step = StepMetricsJson.step(text);
                 if (wanted.test(step) && rewinds.isInForce(part.position(), step)) {
                     steps.add(StepMetricsJson.parse(text));

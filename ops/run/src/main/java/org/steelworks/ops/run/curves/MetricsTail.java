@@ -10,7 +10,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.OptionalDouble;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -42,6 +45,8 @@ public final class MetricsTail {
     public interface StepConsumer {
         void accept(StepMetrics step) throws IOException;
     }
+
+    private record Line(long offset, StepMetrics metrics) {}
 
     private final Path path;
     private final boolean finalLinesOnly;
@@ -103,6 +108,46 @@ public final class MetricsTail {
         try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
             read(channel, end, consumer);
         }
+    }
+
+    /** Delivers some steps' lines and their neighbours. It bisects a range of offsets, in which the steps must ascend. */
+    void readAround(NavigableSet<Long> steps, long start, long end, LineConsumer consumer) throws IOException {
+        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+            readAround(channel, steps, start, end, consumer);
+        }
+    }
+
+    private void readAround(FileChannel channel, NavigableSet<Long> steps, long start, long end, LineConsumer consumer)
+            throws IOException {
+        if (steps.isEmpty()) {
+            return;
+        }
+        Optional<Line> middle =
+                end - start > 2 * PROBE_BYTES ? lineAfter(channel, (start + end) / 2) : Optional.empty();
+        if (middle.isEmpty()) {
+            position = start;
+            read(channel, end, consumer);
+            return;
+        }
+        long step = middle.get().metrics().step();
+        readAround(
+                channel,
+                new TreeSet<>(steps.headSet(step, false)),
+                start,
+                middle.get().offset(),
+                consumer);
+        readAround(
+                channel, new TreeSet<>(steps.tailSet(step, true)), middle.get().offset(), end, consumer);
+    }
+
+    /** Returns the first line that begins after an offset, or empty if it is damaged or longer than a probe. */
+    private static Optional<Line> lineAfter(FileChannel channel, long offset) throws IOException {
+        ByteBuffer probe = ByteBuffer.allocate(PROBE_BYTES);
+        Disk.read(channel, probe, offset);
+        Matcher line = WHOLE_LINE.matcher(new String(probe.array(), StandardCharsets.ISO_8859_1));
+        return line.find()
+                ? StepMetricsJson.tryParse(line.group(1)).map(metrics -> new Line(offset + line.start() + 1, metrics))
+                : Optional.empty();
     }
 
     private void read(FileChannel channel, long limit, LineConsumer consumer) throws IOException {
@@ -207,12 +252,9 @@ public final class MetricsTail {
         try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
             long size = channel.size();
             for (long bytesFromEnd = PROBE_BYTES; bytesFromEnd < size; bytesFromEnd *= 2) {
-                ByteBuffer probe = ByteBuffer.allocate(PROBE_BYTES);
-                Disk.read(channel, probe, size - bytesFromEnd);
-                Matcher line = WHOLE_LINE.matcher(new String(probe.array(), StandardCharsets.ISO_8859_1));
-                if (line.find()
-                        && StepMetricsJson.tryParse(line.group(1)).filter(done).isPresent()) {
-                    position = size - bytesFromEnd + line.start() + 1;
+                Optional<Line> line = lineAfter(channel, size - bytesFromEnd);
+                if (line.isPresent() && done.test(line.get().metrics())) {
+                    position = line.get().offset();
                     return;
                 }
             }

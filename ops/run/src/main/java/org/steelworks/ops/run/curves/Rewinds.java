@@ -20,6 +20,10 @@ final class Rewinds {
         return rewind == null || step < rewind.getValue();
     }
 
+    boolean hasAnyBetween(long start, long end) {
+        return !steps.subMap(start, false, end, false).isEmpty();
+    }
+
     Map<Long, Long> all() {
         return Map.copyOf(steps);
     }

@@ -91,10 +91,11 @@ final class StepBlock {
         return (long) before(CurveAxis.STEP) + 1;
     }
 
-    /** Whether one of the steps lies between this block's first and last. */
-    boolean hasAny(NavigableSet<Long> steps) {
-        Long next = steps.ceiling(firstStep());
-        return next != null && next <= (long) after(CurveAxis.STEP);
+    /** Returns those of the steps that lie between this block's first and last. */
+    List<Long> among(NavigableSet<Long> steps) {
+        return steps.tailSet(firstStep(), true).stream()
+                .takeWhile(step -> step <= after(CurveAxis.STEP))
+                .toList();
     }
 
     /** Interpolates a step's position, as if all steps of the block were alike. */

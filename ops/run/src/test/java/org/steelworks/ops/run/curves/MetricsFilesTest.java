@@ -16,7 +16,9 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -74,6 +76,32 @@ class MetricsFilesTest {
                 .contains(
                         SampleSteps.of(5_004, Map.of("loss", 10.0, "mfu", 0.3)),
                         SampleSteps.of(5_006, Map.of("loss", 2.0, "mfu", 0.1)));
+    }
+
+    @Test
+    void shouldReadOnlyTheNeighboursOfWantedSteps() throws IOException {
+        SampleSteps.write(folder, 10_000, step -> Map.of());
+        List<Long> wanted = List.of(1L, 2L, 3_333L, 5_000L, 10_000L);
+        List<Long> read = new ArrayList<>();
+
+        new MetricsTail(file)
+                .readAround(new TreeSet<>(wanted), 0, Files.size(file), line -> read.add(StepMetricsJson.step(line)));
+
+        assertThat(read).containsAll(wanted).isSorted().doesNotHaveDuplicates().hasSizeLessThan(500);
+    }
+
+    @Test
+    void shouldKeepTheSpikesAroundARollbackWhenBlocksAreBisected() throws IOException {
+        SampleSteps.write(folder, 150_000, step -> Map.of("loss", step % 7_001 == 0 ? 10.0 : 2.0));
+        for (int step = 140_010; step <= 140_500; step++) {
+            SampleSteps.append(folder, step, Map.of("loss", step == 140_011 ? 9.0 : 2.0));
+        }
+
+        assertThat(index().steps(0).stream().filter(line -> line.value("loss") > 2))
+                .extracting(StepMetrics::step)
+                .containsExactlyElementsOf(Stream.concat(
+                                Stream.iterate(7_001L, step -> step + 7_001).limit(19), Stream.of(140_011L))
+                        .toList());
     }
 
     @Test
