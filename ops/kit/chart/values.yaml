@@ -1,6 +1,6 @@
 # See docs/guides/kubernetes.md.
 
-# Required: an image built from the Containerfile, such as registry.example/steelworks:0.4.0.
+# Required: an image built from the Containerfile, such as registry.example/steelworks:0.5.0.
 image: ""
 # Names of Secrets with the registry's login.
 imagePullSecrets: []
