@@ -3,17 +3,14 @@ package org.steelworks.ops.jobs.eval;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -50,10 +47,15 @@ import org.steelworks.ops.run.files.RunObservation;
  * Base class of jobs that run their work in a {@link ProcessPool} across the cluster. It starts the processes, receives
  * their reports and handles their loss. Subclasses define and assign the work. Blocks on disk I/O, so spawn it on the
  * blocking dispatcher.
+ *
+ * <p>A subclass calls {@link #subscribeToHosts} once, and {@link #startPool} for each piece of work, such as a checkpoint.
+ * The job is idle before its first pool and after {@link #clearPool}. While it {@linkplain #isClosing is closing}, it
+ * starts no process and ignores their reports. After {@link #end}, the actor lives until its parent stops it.
  */
 abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
     private static final long LOG_INTERVAL_NS = Duration.ofSeconds(5).toNanos();
+    private static final RunUpdate.Limits NO_USABLE_WORKERS = new RunUpdate.Limits(0, true);
 
     interface Message {}
 
@@ -89,6 +91,22 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         void run() throws IOException;
     }
 
+    /** Whether the job has work for processes. */
+    private sealed interface Work {
+        /** Throws if the job is idle. */
+        ProcessPool pool();
+
+        /** There is nothing to do, so the job gives up its workers. */
+        record Idle() implements Work {
+            @Override
+            public ProcessPool pool() {
+                throw new IllegalStateException("the job is idle, so it has no process pool");
+            }
+        }
+
+        record Pooled(ProcessPool pool) implements Work {}
+    }
+
     final RunRequest request;
     private final String eventPrefix;
     private final Clock clock;
@@ -97,14 +115,11 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     private final Consumer<RunObservation> eventSink;
     private final Supplier<ActorRef<Report>> listenerFactory;
     private Set<ActorRef<Order>> hosts = Set.of();
-    /** Null for a job without a scheduler. */
-    private RunCommand.Slots slots;
+    private AllowedSlots slots = new AllowedSlots.All();
+    private Work work = new Work.Idle();
 
-    /** Null while there is nothing to do. */
-    private ProcessPool pool;
-
-    /** The workers that the scheduler has granted, or -1 if it does not count this job's processes. */
-    private int grant;
+    /** The workers that the scheduler has granted. Empty if it does not count this job's processes. */
+    private OptionalInt grant;
 
     private RunUpdate.Limits limits = RunUpdate.Limits.NONE;
     private int poolCount;
@@ -139,7 +154,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         super(setup.context());
         ActorContext<Message> context = setup.context();
         this.request = setup.request();
-        this.grant = request.workers() > 0 ? request.workers() : -1;
+        this.grant = request.workers() > 0 ? OptionalInt.of(request.workers()) : OptionalInt.empty();
         this.eventPrefix = eventPrefix;
         this.clock = setup.clock();
         this.timers = setup.timers();
@@ -226,44 +241,38 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
 
     // ---- processes
 
-    /** Creates a new process pool for the recipe. */
+    /** Creates a process pool for the recipe. It replaces the previous pool, whose processes must have been stopped. */
     final void startPool(Supplier<String> recipe) {
         poolCount++;
-        pool = new ProcessPool(
+        work = new Work.Pooled(new ProcessPool(
                 request.job() + "-" + request.fence() + "-" + poolCount,
                 recipe,
                 maxProcesses(),
                 listenerFactory,
-                request.confined());
+                request.confined()));
         applyGrant();
     }
 
     /** Returns the reachable hosts that have slots of the job's kind, each with their numbers. */
     private Map<ActorRef<Order>, List<Integer>> usableHosts() {
-        if (slots == null) {
-            return hosts.stream().collect(Collectors.toMap(host -> host, host -> List.of()));
-        }
-        boolean anyWanted = slots.pools().stream().anyMatch(each -> wants(each.kind()));
-        Map<Address, List<Integer>> numbers = new HashMap<>();
-        // If no slot can do the work, the refusals of the others say why.
-        slots.pools().stream().filter(each -> !anyWanted || wants(each.kind())).forEach(each -> each.slots()
-                .forEach((slot, number) -> numbers.computeIfAbsent(slot.path().address(), key -> new ArrayList<>())
-                        .add(number)));
-        return hosts.stream()
-                .filter(host -> numbers.containsKey(host.path().address()))
-                .collect(Collectors.toMap(
-                        host -> host, host -> numbers.get(host.path().address())));
+        return slots.byHost(hosts, this::wants);
+    }
+
+    private boolean isIdle() {
+        return work instanceof Work.Idle;
     }
 
     private void applyGrant() {
-        if (pool != null && grant >= 0 && !ended && !isClosing()) {
-            pool.limitToGrant(grant).forEach(process -> drop(process, "another job needs its device"));
+        if (!isIdle() && grant.isPresent() && !ended && !isClosing()) {
+            work.pool()
+                    .limitToGrant(grant.getAsInt())
+                    .forEach(process -> drop(process, "another job needs its device"));
         }
     }
 
     /** Gives up the job's workers and its place among the running jobs while there is nothing to do. */
     private void reportLimits() {
-        RunUpdate.Limits next = pool == null ? new RunUpdate.Limits(0, true) : RunUpdate.Limits.NONE;
+        RunUpdate.Limits next = isIdle() ? NO_USABLE_WORKERS : RunUpdate.Limits.NONE;
         if (!next.equals(limits)) {
             limits = next;
             request.replyTo().tell(next);
@@ -271,34 +280,34 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     }
 
     final void stopProcesses() {
-        if (pool != null) {
-            pool.all().forEach(process -> getContext().stop(process.listener()));
+        if (!isIdle()) {
+            work.pool().all().forEach(process -> getContext().stop(process.listener()));
         }
     }
 
-    /** Discards the pool while there is no work. */
+    /** Makes the job idle. It stops no process, so call {@link #stopProcesses} first if the pool has any. */
     final void clearPool() {
-        pool = null;
+        work = new Work.Idle();
     }
 
     final void onProcessJoined(RemoteProcess process, Reason message) {
-        pool.ready(process);
+        work.pool().ready(process);
         emit(eventPrefix + "_joined", process.node(), message);
         assignWork(process);
     }
 
     final void assign(RemoteProcess process, SampleTracker.Slice slice) {
-        pool.sendSlice(process, slice);
+        work.pool().sendSlice(process, slice);
     }
 
     /** Resets the count of consecutively lost processes. */
     final void resetLossCount() {
-        pool.forgetLosses();
+        work.pool().forgetLosses();
     }
 
     /** Counts a process that exited without an answer. */
     final Failures countLoss() {
-        return pool.countLoss();
+        return work.pool().countLoss();
     }
 
     final void rejectProcess(RemoteProcess process, String reason) {
@@ -312,26 +321,26 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
                 return;
             }
         }
-        pool.hosts(usableHosts());
-        Refusal refusal = pool.onRefused(process, reason);
+        work.pool().hosts(usableHosts());
+        Refusal refusal = work.pool().onRefused(process, reason);
         timers.startSingleTimer(new ResumeHost(process.host()), refusal.pause());
         if (refusal.isNew()) {
             emit(eventPrefix + "_refused", process.node(), reason);
         }
-        if (pool.allHostsRefused() && slots != null && slots.hasAlternative()) {
+        if (work.pool().allHostsRefused() && slots.hasAlternative()) {
             request.replyTo().tell(new RunUpdate.Unfit());
-        } else if (pool.allHostsRefused()) {
+        } else if (work.pool().allHostsRefused()) {
             onNoUsableNode(reason);
         }
     }
 
     /** The reason of each node that refused a process. */
     final Collection<String> refusals() {
-        return pool.refusals();
+        return work.pool().refusals();
     }
 
     private void drop(RemoteProcess process, String reason) {
-        pool.remove(process);
+        work.pool().remove(process);
         getContext().stop(process.listener());
         lost(process);
         emit(eventPrefix + "_lost", process.node(), reason);
@@ -361,10 +370,10 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
             emit("stopped", "", RunCommand.causeOf(message.command(), ReasonCode.WORK_STOPPED.of()));
             end(new RunUpdate.Stopped(done()), !(message.command() instanceof RunCommand.Stop));
         } else if (message.command() instanceof RunCommand.Scale scale) {
-            grant = scale.workers();
+            grant = OptionalInt.of(scale.workers());
             applyGrant();
         } else if (message.command() instanceof RunCommand.Slots next) {
-            slots = next;
+            slots = new AllowedSlots.Listed(next);
         }
         return this;
     }
@@ -375,22 +384,22 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     }
 
     private Behavior<Message> onHostGone(HostGone gone) {
-        if (pool != null) {
-            pool.processesOn(gone.host()).forEach(process -> drop(process, "its node left the cluster"));
+        if (!isIdle()) {
+            work.pool().processesOn(gone.host()).forEach(process -> drop(process, "its node left the cluster"));
         }
         return this;
     }
 
     private Behavior<Message> onResumeHost(ResumeHost message) {
-        if (pool != null) {
-            pool.resume(message.host());
+        if (!isIdle()) {
+            work.pool().resume(message.host());
         }
         return this;
     }
 
     private Behavior<Message> onReport(ProcessReport message) {
         Report report = message.report();
-        RemoteProcess process = pool == null ? null : pool.find(report.process());
+        RemoteProcess process = isIdle() ? null : work.pool().find(report.process());
         if (process == null || ended || isClosing()) {
             return this;
         }
@@ -407,8 +416,8 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     }
 
     private void onEnded(RemoteProcess process, Ended end) {
-        if (end.why() == Why.BUSY || (end.why() == Why.UNFIT && pool.hasStaleRecipe(process))) {
-            timers.startSingleTimer(new ResumeHost(process.host()), pool.onBusy(process));
+        if (end.why() == Why.BUSY || (end.why() == Why.UNFIT && work.pool().hasStaleRecipe(process))) {
+            timers.startSingleTimer(new ResumeHost(process.host()), work.pool().onBusy(process));
             getContext().stop(process.listener());
             lost(process);
         } else if (end.why() == Why.UNFIT) {
@@ -427,19 +436,19 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
             return this;
         }
         reportLimits();
-        if (pool == null) {
+        if (isIdle()) {
             onIdle();
             return this;
         }
         if (!isClosing()) {
-            pool.all().stream().filter(RemoteProcess::ready).forEach(this::assignWork);
+            work.pool().all().stream().filter(RemoteProcess::ready).forEach(this::assignWork);
         }
-        if (!isClosing() && !ended && pool != null) {
-            pool.hosts(usableHosts());
-            pool.resendOrders(System.nanoTime(), this::outstanding);
-            pool.grow(unassignedCount())
-                    .forEach(process -> getContext().watchWith(process.host(), new HostGone(process.host())));
-            reportWaiting(pool.waitReason(noCapacityReason()));
+        if (!isClosing() && !ended && !isIdle()) {
+            work.pool().hosts(usableHosts());
+            work.pool().resendOrders(System.nanoTime(), this::outstanding);
+            work.pool().grow(unassignedCount()).forEach(process -> getContext()
+                    .watchWith(process.host(), new HostGone(process.host())));
+            reportWaiting(work.pool().waitReason(noCapacityReason()));
         }
         if (!ended) {
             reportProgress();
@@ -479,9 +488,9 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
 
     // ---- shutdown
 
-    final void failOnIoError(IoAction work) {
+    final void failOnIoError(IoAction action) {
         try {
-            work.run();
+            action.run();
         } catch (IOException | FormatException e) {
             fail("the folder " + request.dir() + " cannot be used: " + e.getMessage()
                     + "; repair it, then resume the job: finished work is kept");
