@@ -17,7 +17,11 @@ import org.steelworks.core.witness.Recovery;
 
 /**
  * An event in the job journal. Each carries the writing scheduler's fencing token ({@code fence}) and the wall-clock
- * time. Fields may only be added, and their absence must have a defined meaning.
+ * time. {@link EventEffects} defines what each event does to the {@link JobTable}.
+ *
+ * <p>The journal stores an event as JSON with the full name of its class, so a record cannot be renamed or moved without
+ * a migration. Fields may only be added, and their absence must have a defined meaning. An earlier release cannot read a
+ * new event, so list it in {@code docs/internals/compatibility.md}.
  */
 public sealed interface JobEvent {
     void accept(Visitor visitor);
@@ -224,6 +228,7 @@ public sealed interface JobEvent {
         }
     }
 
+    /** A stop was requested. The job is {@link JobState#STOPPING} until its run ends. */
     record StopAsked(long fence, long atMs, String job) implements JobEvent {
         @Override
         public void accept(Visitor visitor) {
@@ -231,6 +236,7 @@ public sealed interface JobEvent {
         }
     }
 
+    /** The job has stopped at this step, and can be resumed. */
     record Stopped(long fence, long atMs, String job, long step) implements JobEvent {
         @Override
         public void accept(Visitor visitor) {
@@ -366,7 +372,11 @@ public sealed interface JobEvent {
         }
     }
 
-    /** The job has reached a round of its sweep, and waits for the verdict. It follows {@link Paused} in one write. */
+    /**
+     * The job has reached a round of its sweep, and waits for the verdict. It follows {@link Paused} in one write.
+     *
+     * @param cost the job's result in that round. Lower is better
+     */
     record Scored(long fence, long atMs, String job, double cost) implements JobEvent {
         @Override
         public void accept(Visitor visitor) {
@@ -414,6 +424,7 @@ public sealed interface JobEvent {
         }
     }
 
+    /** The job became exempt from being paused for other jobs, or that has ended. */
     record Exempted(long fence, long atMs, String job, boolean exempt) implements JobEvent {
         @Override
         public void accept(Visitor visitor) {
@@ -477,7 +488,10 @@ public sealed interface JobEvent {
         }
     }
 
-    /** A different number of workers was requested. */
+    /**
+     * A different number of workers was requested. It becomes the job's maximum, and an active job is granted it at once.
+     * It is written only under the queue policy, if no token limits the request. Otherwise {@link Limited} is written.
+     */
     record Scaled(long fence, long atMs, String job, int workers) implements JobEvent {
         @Override
         public void accept(Visitor visitor) {

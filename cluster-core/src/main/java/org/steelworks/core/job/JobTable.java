@@ -38,12 +38,16 @@ import org.steelworks.core.witness.Recovery;
  * The state that the job journal describes: all jobs, the record of devices, and which scheduler wrote last. It changes
  * only through {@link #apply}, where {@link EventEffects} calls the operation that the event means. So a replay, or a
  * snapshot and the later events, gives the same table. It is not thread-safe: the journal's actor builds it, and then
- * hands it to the scheduler's actor.
+ * hands it to the scheduler's actor. Only an event may change the parts that it returns, such as {@link #devices()}.
  *
  * <p>An event with a fencing number below the highest one seen comes from a superseded scheduler, so it is counted and
  * ignored. Every other event advances the journal's clock. That clock is the version of each {@link JobRecord} that the
  * event changes, by which witnesses tell the newer of two copies. A journal with a gap may name a job that the table
- * lacks, and such an event creates no job.
+ * lacks, and such an event creates no job. A deleted job's version also has {@link JobRecord#DELETED} added, so that it
+ * exceeds that of every live copy.
+ *
+ * <p>A new field of {@link Details} must also be in {@link JobRecord.Live}, {@link #record} and
+ * {@link #restore(JobRecord)}. Otherwise snapshots and witnesses lose it.
  */
 public final class JobTable {
     /** The job and request that an idempotency key was used for. */
@@ -77,6 +81,7 @@ public final class JobTable {
 
     // Indexes of the records
     private final Map<String, Submission> submissions = new HashMap<>();
+    /** Includes every job that has started ahead of a job that is still queued. */
     private final Set<JobId> overtakers = new HashSet<>();
     /** The keys of the facts that have changed since {@link #takeChanged}. */
     private final Set<String> changed = new LinkedHashSet<>();
@@ -94,6 +99,7 @@ public final class JobTable {
     private long fencedEvents;
     private String schedulerName = "";
     private String schedulerAddress = "";
+    /** Whether the last scheduler writes {@link JobEvent.Alive}, so that a longer silence means downtime. */
     private boolean expectsAlive;
 
     public long fence() {
@@ -148,7 +154,10 @@ public final class JobTable {
         return deletions.keySet().stream().map(JobId::value).collect(Collectors.toSet());
     }
 
-    /** Returns the keys of the facts that have changed since the last call. */
+    /**
+     * Returns the keys of the {@link Fact}s that have changed since the last call: job ids, {@link Fact#MARK} and
+     * {@link Fact#DEVICES}. {@code JournalRecovery} takes them to keep the witnesses current.
+     */
     public List<String> takeChanged() {
         List<String> keys = List.copyOf(changed);
         changed.clear();

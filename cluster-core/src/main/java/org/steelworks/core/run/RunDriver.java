@@ -35,8 +35,13 @@ import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.run.machine.WorkerTime;
 
 /**
- * Drives a run's {@link CoordinatorMachine}: passes inputs to it and carries out its effects. Effects that must wait
- * for a journal write are collected as {@link JournalWrite}s. Time and messages go through a {@link RunEnvironment}. Confined to one thread.
+ * Drives a run's {@link CoordinatorMachine}: passes inputs to it and carries out its effects. The machine owns the phase
+ * of the generation, and {@link RunLife} owns the requests to end and the result. Time and messages go through a
+ * {@link RunEnvironment}.
+ *
+ * <p>The {@link RunCoordinator} actor owns the driver, and calls it only on its own thread. Effects that must wait for
+ * the run's journal are collected as {@link JournalWrite}s. After each input, the actor calls {@link #publishChanges},
+ * persists the events of {@link #takeJournalWrites}, runs their actions, and publishes the changes again.
  */
 final class RunDriver implements CoordinatorPort {
     private static final Logger LOG = LoggerFactory.getLogger(RunDriver.class);
@@ -47,7 +52,7 @@ final class RunDriver implements CoordinatorPort {
 
     private final RunAssignment assignment;
     private final RunId run;
-    private final RunStorage ports;
+    private final RunStorage storage;
     private final RunFeed feed;
     private final RunLife life;
     private final RunEnvironment environment;
@@ -64,25 +69,31 @@ final class RunDriver implements CoordinatorPort {
     private final StopTiming stops;
     private final ReplyDesk replies;
 
+    /** The plan that {@link #journalWhenRecorded} holds back, or null. */
     private GenerationPlan pendingPlan;
+    /** The number of data change points that storage is still writing. No plan is journalled meanwhile. */
     private int pendingDataChanges;
+    /** The last step in the ledger and the metrics. It may be ahead of the last checkpoint. */
     private long durableStep;
+    /** The last generation that this driver has passed to the feed and to storage, or 0. */
     private long servedGeneration;
+
     private long timesShownNs;
     private List<WorkerTime> shownTimes = List.of();
+    /** Empty unless a shard is damaged. The run then fails with this reason instead of stopping or finishing. */
     private Reason shardCorruption = Reason.NONE;
 
     RunDriver(
             RunAssignment assignment,
             RunState state,
             RunStorage.History history,
-            RunStorage ports,
+            RunStorage storage,
             RunFeed feed,
             RunLife life,
             RunEnvironment environment) {
         this.assignment = assignment;
         this.run = assignment.setup().run();
-        this.ports = ports;
+        this.storage = storage;
         this.feed = feed;
         this.life = life;
         this.environment = environment;
@@ -91,12 +102,12 @@ final class RunDriver implements CoordinatorPort {
         this.durableStep = history.lastRecordedStep();
         this.stateMachine =
                 new CoordinatorMachine(assignment.plan(), this, history.lastRecordedStep(), history.published());
-        this.devices = new RunDevices(assignment, state, history, ports, environment, pendingJournalWrites::add);
+        this.devices = new RunDevices(assignment, state, history, storage, environment, pendingJournalWrites::add);
         this.roster = new WorkerRoster(
                 assignment, slots, devices, stateMachine, chapters, life, environment, this::publishEvent);
         this.reports = new RunReports(assignment, stateMachine, slots, life, environment);
         this.stops = new StopTiming(life, stateMachine, nowNs());
-        this.replies = new ReplyDesk(ports, environment, assignment.purpose() == RunAssignment.Purpose.REPLAY);
+        this.replies = new ReplyDesk(storage, environment, assignment.purpose() == RunAssignment.Purpose.REPLAY);
         stateMachine.takeover().rollback(history.requiredRollback());
         if (chapters.current().fingerprint() != null) {
             startRecoveredRollback(chapters.current().fingerprint());
@@ -108,7 +119,7 @@ final class RunDriver implements CoordinatorPort {
             boolean feedMoved = state.feed() != null && !state.feed().equals(feed.endpoint());
             stateMachine.takeover().recover(state.plan(), feedMoved);
         }
-        if (ports.isReplicated()
+        if (storage.isReplicated()
                 && assignment.setup().recordsReplies()
                 && assignment.purpose() != RunAssignment.Purpose.REPLAY) {
             stateMachine.takeover().discardWorkersState();
@@ -166,7 +177,7 @@ final class RunDriver implements CoordinatorPort {
             slots.forgetEndpoints(Set.copyOf(plan.generation().members()));
             dataStalls.generation(servedGeneration);
             devices.onGeneration(plan);
-            ports.onNewGeneration(plan, chapters.current().fingerprint(), slots.peakFlops());
+            storage.onNewGeneration(plan, chapters.current().fingerprint(), slots.peakFlops());
 
             feed.serve(run, plan, endpoints(plan), reason -> environment.post(() -> onFeedFailed(reason)));
         }
@@ -306,7 +317,7 @@ final class RunDriver implements CoordinatorPort {
             stateMachine.saves().onPart(part, nowNs());
         } else if (message instanceof WorkerProtocol.Answered answered
                 && answered.run().equals(run)) {
-            ports.recordAnswers(answered.prompt());
+            storage.recordAnswers(answered.prompt());
         } else if (message instanceof WorkerProtocol.ReplyRequest request && isCurrent(request.session())) {
             replies.onRequest(request, answer -> slot.tell(new SlotProtocol.Deliver(request.member(), answer)));
         } else if (message instanceof WorkerProtocol.Awaiting awaiting
@@ -342,7 +353,7 @@ final class RunDriver implements CoordinatorPort {
                 && !stateMachine.balance().times().equals(shownTimes)) {
             timesShownNs = nowNs();
             shownTimes = stateMachine.balance().times();
-            ports.showTimes(shownTimes);
+            storage.showTimes(shownTimes);
         }
     }
 
@@ -369,7 +380,7 @@ final class RunDriver implements CoordinatorPort {
     private void rollBack(PendingRollback rollback) {
         switchChapter(
                 "rolling back to a trusted checkpoint",
-                () -> ports.rollBack(
+                () -> storage.rollBack(
                         chapters.current(),
                         rollback.lastGoodStep(),
                         rollback.reason().english()),
@@ -381,7 +392,7 @@ final class RunDriver implements CoordinatorPort {
         if (chapters.mismatchedWorkers().decide(slots.memberCount(), nowNs()) instanceof ChapterRule.Begin begin) {
             switchChapter(
                     "beginning a new chapter",
-                    () -> ports.beginChapter(chapters.current(), begin.fingerprint()),
+                    () -> storage.beginChapter(chapters.current(), begin.fingerprint()),
                     begin.reason());
         }
     }
@@ -393,7 +404,7 @@ final class RunDriver implements CoordinatorPort {
 
     /** A write that fails restarts the coordinator, and too many restarts fail the job. */
     private <T> void writeWhenPossible(String operation, Supplier<CompletionStage<T>> write, Consumer<T> input) {
-        environment.await("waiting for disk space", ports.awaitSpace(), space -> {
+        environment.await("waiting for disk space", storage.awaitSpace(), space -> {
             if (!life.hasResult()) {
                 environment.await(operation, write.get(), input);
             }
@@ -567,22 +578,22 @@ final class RunDriver implements CoordinatorPort {
 
     @Override
     public void part(WorkerProtocol.PartReport part, boolean timed) {
-        ports.part(part, timed);
+        storage.part(part, timed);
     }
 
     @Override
     public void abandonSave(long step) {
-        ports.abandonSave(step);
+        storage.abandonSave(step);
     }
 
     @Override
     public void confirm(long step) {
-        ports.confirm(step);
+        storage.confirm(step);
     }
 
     @Override
     public void recordValidation(long step, double loss) {
-        ports.recordValidation(step, loss);
+        storage.recordValidation(step, loss);
     }
 
     private void deliver(Member member, WorkerProtocol.ToWorker message) {
@@ -636,7 +647,7 @@ final class RunDriver implements CoordinatorPort {
     public void journal(GenerationPlan plan) {
         pendingPlan = plan;
         if (!stateMachine.changes().mayJournal(plan)) {
-            ports.flush();
+            storage.flush();
         }
         journalWhenRecorded();
     }
@@ -667,7 +678,7 @@ final class RunDriver implements CoordinatorPort {
         pendingDataChanges++;
         writeWhenPossible(
                 "applying the data change",
-                () -> ports.scheduleDataChanges(changePoint),
+                () -> storage.scheduleDataChanges(changePoint),
                 effect -> onDataChangeScheduled(changePoint, effect));
     }
 
@@ -688,7 +699,7 @@ final class RunDriver implements CoordinatorPort {
 
     @Override
     public void findBase() {
-        environment.await("looking for a checkpoint", ports.findBase(chapters.current()), this::onBaseFound);
+        environment.await("looking for a checkpoint", storage.findBase(chapters.current()), this::onBaseFound);
     }
 
     @Override
@@ -696,7 +707,7 @@ final class RunDriver implements CoordinatorPort {
         stableSteps.forEach(step -> devices.onSubmitted(step.step()));
         environment.await(
                 "recording steps",
-                ports.record(stableSteps.stream().map(dataStalls::record).toList()),
+                storage.record(stableSteps.stream().map(dataStalls::record).toList()),
                 this::onRecorded);
     }
 
@@ -711,7 +722,7 @@ final class RunDriver implements CoordinatorPort {
                 notice.step(),
                 notice.worker(),
                 notice.reason());
-        ports.event(notice);
+        storage.event(notice);
         if (notice.type() == RunNotice.Type.DISPUTED) {
             devices.onDispute(notice.cause());
         }

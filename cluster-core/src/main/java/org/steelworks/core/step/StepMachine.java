@@ -23,11 +23,13 @@ import org.steelworks.core.protocol.StepNotice;
 /**
  * The member's side of the step protocol, as a pure, single-threaded state machine. Inputs carry the current time, and
  * all effects go through a {@link StepPort}. Members decide steps among themselves and need the coordinator only to
- * change generations.
+ * change generations. On a worker, {@code StepEngine} implements the port and calls this class on the agent thread.
  *
  * <p>Transitions: IDLE → CATCHING_UP (a plan includes this member) → STEPPING (all state is at the base step) →
  * FINISHING (the last step is applied). Any active phase → STOPPED (the coordinator stops the generation) → CATCHING_UP
- * (the next plan). Frames from other generations are dropped before they reach this class.
+ * (the next plan). A member whose base is the last step goes from CATCHING_UP straight to FINISHING. A newer plan may
+ * also arrive without a stop. It leads from any phase to CATCHING_UP, or to IDLE if it omits this member. Frames from
+ * other generations are dropped before they reach this class.
  *
  * <p>No member can be two decided steps ahead of another: step t + 1 needs every member's Prepared(t + 1), which is
  * sent only after deciding t. Two {@link StepState}s therefore suffice, and a buffer of step t may be reused once
@@ -76,8 +78,11 @@ public final class StepMachine {
     private final StepReporter reports;
 
     private Phase phase = Phase.IDLE;
+    /** The member never enters this generation or an earlier one, even if the plan arrives after the stop. */
     private long lastStoppedGeneration;
+    /** The start of the current step's duration. A validation batch restarts it, so that validation does not count. */
     private long stepStartNs;
+
     private long nextHeartbeatNs = Long.MIN_VALUE;
 
     /** The newest failure, or null. */
@@ -220,7 +225,7 @@ public final class StepMachine {
         setPhase(Phase.CATCHING_UP);
         resendTimer.reset(nowNs);
         catchUp.enterGeneration();
-        catchUp.fetchMissing(nowNs, true);
+        loadAndRequestBase(nowNs);
         checkCaughtUp(nowNs);
     }
 
@@ -242,6 +247,16 @@ public final class StepMachine {
     }
 
     // ---- catching up
+
+    /** Starts the local loads of the base, and requests the rest from peers. */
+    private void loadAndRequestBase(long nowNs) {
+        catchUp.fetchMissing(nowNs, true);
+    }
+
+    /** Only asks the peers. A local load cannot be lost, so it is not repeated. */
+    private void requestBase(long nowNs) {
+        catchUp.fetchMissing(nowNs, false);
+    }
 
     private void checkCaughtUp(long nowNs) {
         if (phase != Phase.CATCHING_UP || !catchUp.isComplete() || isBlockedOnSnapshot()) {
@@ -400,11 +415,14 @@ public final class StepMachine {
         }
     }
 
-    /** Records the end of a write. Returns true if its result was invalidated in the meantime. */
+    /**
+     * Records the end of a load or an update on the device. Returns true if its buckets were invalidated in the
+     * meantime, so that the caller must ignore its result.
+     */
     private boolean endWrite(long nowNs) {
         boolean invalidated = buckets.isDraining();
         if (buckets.finishWrite() && phase == Phase.CATCHING_UP) {
-            catchUp.fetchMissing(nowNs, true);
+            loadAndRequestBase(nowNs);
             checkCaughtUp(nowNs);
         }
         return invalidated;
@@ -619,7 +637,7 @@ public final class StepMachine {
         buckets.finishUpdate(updated, lost, step);
         sender.onApplied(step);
         if (phase == Phase.CATCHING_UP) {
-            catchUp.fetchMissing(nowNs, false);
+            requestBase(nowNs);
             checkCaughtUp(nowNs);
         } else if (phase == Phase.STEPPING && step == progress.decidedStep() && lost.isEmpty()) {
             // A computation that started during the update also awaits the buckets that were already updated.
@@ -753,7 +771,7 @@ public final class StepMachine {
             }
         }
         if (phase == Phase.CATCHING_UP && resendTimer.isDue(nowNs)) {
-            catchUp.fetchMissing(nowNs, false);
+            requestBase(nowNs);
         } else if (phase == Phase.STEPPING) {
             tickStepping(nowNs);
         } else if (phase == Phase.FINISHING && resendTimer.isDue(nowNs)) {

@@ -36,16 +36,19 @@ import org.steelworks.data.shard.format.InvalidShard;
 
 /**
  * Owns one run's open shards on a node, and serves them through the node's {@link FeedAgent}. It keeps no persistent
- * state, and closes the shards once all reads have ended.
+ * state, and closes the shards once all reads have ended. {@link FeedHost} spawns it, and the run's {@link RemoteFeed}
+ * sends the commands. Answers go to the reply address of the last accepted {@link Open}.
  *
  * <p>{@link Open} is answered with {@link Opened} or {@link OpenFailed}, or with {@link Here} if opening is still in
  * progress. The requester may receive {@link FeedFailed} at any later time, and again after each further {@link Serve}.
  *
  * <p>{@link Serve} and {@link Add} are idempotent. {@link Serve} may arrive before the initial or added shards are
- * open, and the newest generation wins.
+ * open, but must follow the {@link Add} of the shards that it needs. The newest generation wins. {@link Add} and
+ * {@link Check} are dropped before the state is OPEN, so their sender repeats them until they are answered.
  *
  * <p>Transitions: IDLE → OPENING (Open); OPENING → OPEN (success) or IDLE (failure); any → CLOSING (Stop) → stopped.
- * While OPEN, additions are opened one at a time.
+ * While OPEN, additions are opened one at a time. If serving fails, the state stays OPEN with a {@link #failure}, and no
+ * further generation is served.
  */
 public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Command> {
     /** A message to a supervisor. */
@@ -173,20 +176,31 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
     private final ShardCopies shardLocator;
     private final String node;
     private final Executor blockingExecutor;
+    /** The first one is being opened. No new generation is served until all have been answered. */
     private final Deque<ShardRequest.Added> pendingAdditions = new ArrayDeque<>();
+    /** A repeated {@link Add} gets its {@link Added} again. One that has failed is tried again. */
     private final Map<ShardRequest.Added, Answer> addReplies = new HashMap<>();
+
     private State state = State.IDLE;
     private HashProgress hashProgress = new HashProgress();
+    /** The last accepted request, or null before the first. */
     private Open openCommand;
+
     private CompletableFuture<RunShards> openFuture;
+    /** Null unless an addition is being opened. */
     private CompletableFuture<CandidateShards> addFuture;
+    /** Null until the shards are open, and again once this actor must no longer close them. */
     private RunShards shards;
+
     private BlockSource source;
     private DataLedger sourceLedger;
+    /** The newest request, or null. It has been acted on if its generation is {@link #servedGeneration}. */
     private Serve serveCommand;
+
     private long servedGeneration;
     private long requestedCheckId;
     private long passedCheckId;
+    /** Why serving has stopped, or null. It is never cleared. */
     private String failure;
 
     /**

@@ -19,7 +19,12 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.tensor.TensorScope;
 
-/** The final norm, LM head and loss, computed in chunks of rows. */
+/**
+ * The final norm, LM head and loss, computed in chunks of rows. A row is one position of the batch. Device thread only.
+ *
+ * <p>{@link Network} owns the constant tensors that the constructor receives. The head itself owns only the cached LM
+ * head. A new loss on the logits is a {@link ChunkLoss} for {@link #backward} and {@link #forward}.
+ */
 final class Head {
     /** Limits a chunk's logits to 64 MiB, unless a large vocabulary would leave too few rows per matmul. */
     private static final int CHUNK_ELEMENTS = 1 << 24;
@@ -38,8 +43,8 @@ final class Head {
     /** The number of rows per chunk. It affects the summation order, so it is part of the fingerprint. */
     static int chunkRows(int vocabSize, KernelLibrary library, TrainSpec.Precision precision, Arithmetic arithmetic) {
         // The fused kernels keep logits in bf16, so twice the rows take less memory than a chunk of the stock kernels.
-        boolean narrow = library.fused().isPresent() && precision == TrainSpec.Precision.BF16_MIXED;
-        return (narrow ? 2 : 1) * chunkRows(vocabSize, library.memory().placement(), arithmetic);
+        boolean hasBf16Logits = library.fused().isPresent() && precision == TrainSpec.Precision.BF16_MIXED;
+        return (hasBf16Logits ? 2 : 1) * chunkRows(vocabSize, library.memory().placement(), arithmetic);
     }
 
     /** The number of rows per chunk of the stock kernels, for which memory is planned. */
@@ -52,7 +57,11 @@ final class Head {
         return Math.max(MIN_ROWS, Math.min(MAX_ROWS, rows));
     }
 
-    /** The inputs of a loss computation. */
+    /**
+     * The inputs of a loss computation.
+     *
+     * @param h the hidden states before the final norm, [batch, length, width]
+     */
     record Pass(
             DeviceVectors weights, DeviceTensor h, DeviceTensor targets, CausalLmLoss loss, Cancellation cancellation) {
         int positions() {
@@ -68,9 +77,13 @@ final class Head {
 
     private final DeviceMemory memory;
     private final WeightCast weightCast;
+    /** The model's dimensions as {@link KernelLayout} packs them. */
     private final DeviceTensor dims;
+
     private final DeviceTensor eps;
-    private final DeviceTensor narrow;
+    /** Holds 1 in mixed precision, where the kernels round to bf16, and otherwise 0. */
+    private final DeviceTensor isBf16;
+
     private final KernelLibrary library;
     private final Kernel norm;
     private final int chunkRows;
@@ -89,14 +102,14 @@ final class Head {
             ModelSpec spec,
             DeviceTensor dims,
             DeviceTensor eps,
-            DeviceTensor narrow,
+            DeviceTensor isBf16,
             int chunkRows) {
         this.library = library;
         this.weightCast = weightCast;
         this.memory = library.memory();
         this.dims = dims;
         this.eps = eps;
-        this.narrow = narrow;
+        this.isBf16 = isBf16;
         this.norm = library.kernel("head_norm");
         this.chunkRows = chunkRows;
         this.gainOffset = spec.blocks().gainOffset();
@@ -118,7 +131,10 @@ final class Head {
         return isCapped() ? matrix.with(scope.own(memory.doubles(logitCap / temperature))) : matrix;
     }
 
-    /** Converts a tied LM head to bf16 once and caches it until {@link #dropCachedLmHead}. */
+    /**
+     * Converts a tied LM head to bf16 once and caches it until {@link #dropCachedLmHead}. The weights must not change
+     * until then, because the cache compares only their identity.
+     */
     void cacheLmHead(DeviceVectors weights) {
         if (isCached(weights)) {
             return;
@@ -202,7 +218,7 @@ final class Head {
      * @param lossScale the upstream gradient of the loss sum
      */
     Result forwardBackward(
-            Pass pass, TargetTokens targetTokens, double lossScale, DeviceVectors target, boolean accumulate) {
+            Pass pass, TargetTokens targetTokens, double lossScale, DeviceVectors modelGradients, boolean accumulate) {
         try (TensorScope scope = new TensorScope()) {
             DeviceTensor sum = scope.own(library.kernel("zero_sum").call(pass.h));
             DeviceTensor lossParameters = scope.own(lossParameters(pass.loss, lossScale));
@@ -218,9 +234,9 @@ final class Head {
                             sum,
                             rows,
                             lossParameters,
-                            narrow)
+                            isBf16)
                     .close();
-            DeviceTensor gradient = backward(pass, targetTokens, crossEntropy, target, accumulate);
+            DeviceTensor gradient = backward(pass, targetTokens, crossEntropy, modelGradients, accumulate);
             return new Result(HostCopy.scalar(library, sum), gradient);
         }
     }
@@ -232,18 +248,19 @@ final class Head {
      * @return the gradient of the head's input, which the caller owns
      */
     DeviceTensor backward(
-            Pass pass, TargetTokens targetTokens, ChunkLoss loss, DeviceVectors target, boolean accumulate) {
+            Pass pass, TargetTokens targetTokens, ChunkLoss loss, DeviceVectors modelGradients, boolean accumulate) {
         try (TensorScope scope = new TensorScope()) {
             if (targetTokens != null) {
                 Gathered gathered = gather(pass, targetTokens.row(), scope);
-                return scatter(scope.own(backward(gathered.pass, null, loss, target, accumulate)), gathered, pass);
+                return scatter(
+                        scope.own(backward(gathered.pass, null, loss, modelGradients, accumulate)), gathered, pass);
             }
             List<DeviceTensor> normed = norm.callAll(scope, pass.h, gain(pass.weights, logitDivisor, scope), eps);
             DeviceTensor gradient =
                     scope.own(library.kernel("head_gradient_rows").call(normed.get(0)));
             RowBlocks lmHead = lmHead(pass.weights, scope);
-            GradBuffers gradBuffers = gradBuffers(target, lmHead, scope);
-            Operands operands = new Operands(normed.get(0), lmHead, pass.targets, gradient, gradBuffers.lmHead, narrow);
+            GradBuffers gradBuffers = gradBuffers(modelGradients, lmHead, scope);
+            Operands operands = new Operands(normed.get(0), lmHead, pass.targets, gradient, gradBuffers.lmHead, isBf16);
             Chunks chunks = new Chunks(pass.positions(), pass.loss.ignoreIndex(), accumulate);
             forEachChunk(chunks, pass.cancellation, rows -> loss.compute(operands, rows));
             return normBackward(pass, gradient, normed.get(1), gradBuffers, accumulate);
@@ -257,7 +274,7 @@ final class Head {
             RowBlocks lmHead = lmHead(pass.weights, scope);
             GradBuffers none = emptyGradients(lmHead, scope);
             DeviceTensor input = normed(pass.h, pass.weights, scope);
-            Operands operands = new Operands(input, lmHead, pass.targets, none.finalNormWeight, none.lmHead, narrow);
+            Operands operands = new Operands(input, lmHead, pass.targets, none.finalNormWeight, none.lmHead, isBf16);
             Chunks chunks = new Chunks(pass.positions(), pass.loss.ignoreIndex(), true);
             forEachChunk(chunks, pass.cancellation, rows -> loss.compute(operands, rows));
         }
@@ -328,7 +345,7 @@ final class Head {
             MicroBatch batch,
             TokenObjective objective,
             double gradientScale,
-            DeviceVectors target,
+            DeviceVectors modelGradients,
             boolean accumulate) {
         try (TensorScope scope = new TensorScope()) {
             List<DeviceTensor> normed = norm.callAll(scope, pass.h, gain(pass.weights, logitDivisor, scope), eps);
@@ -346,7 +363,7 @@ final class Head {
                 weights.putFloat((float) (gradientScale * objectiveResult.entropies()[i]));
             }
             DeviceTensor tokenWeights = scope.own(library.toDevice(weights.flip(), DType.F32, pass.positions(), 2));
-            GradBuffers gradBuffers = gradBuffers(target, lmHead, scope);
+            GradBuffers gradBuffers = gradBuffers(modelGradients, lmHead, scope);
             Kernel chunkKernel = kernel("head_weighted");
             forEachChunk(
                     new Chunks(pass.positions(), pass.loss.ignoreIndex(), accumulate, needsEntropy),
@@ -361,7 +378,7 @@ final class Head {
                                     gradient,
                                     gradBuffers.lmHead().first(),
                                     rows,
-                                    narrow)
+                                    isBf16)
                             .close());
             divide(gradient, objective.temperature());
             DeviceTensor inputGradient = normBackward(pass, gradient, normed.get(1), gradBuffers, accumulate);
@@ -408,7 +425,7 @@ final class Head {
                                     pass.targets,
                                     tokenScores,
                                     rows,
-                                    narrow)
+                                    isBf16)
                             .close());
             interleaved = HostCopy.floats(library, tokenScores);
         }
@@ -446,7 +463,7 @@ final class Head {
                                     sum,
                                     rows,
                                     lossParameters,
-                                    narrow)
+                                    isBf16)
                             .close());
             return HostCopy.scalar(library, sum);
         }
@@ -459,7 +476,7 @@ final class Head {
             RowBlocks lmHead = lmHead(weights, scope);
             Kernel chunkKernel = kernel("head_logits");
             forEachChunk(new Chunks((int) logits.shape()[0], 0, true), cancellation, rows -> chunkKernel
-                    .callWithList(lmHead.remainingBlocks(), normedHidden, lmHead.first(), logits, rows, narrow)
+                    .callWithList(lmHead.remainingBlocks(), normedHidden, lmHead.first(), logits, rows, isBf16)
                     .close());
         }
     }
@@ -477,27 +494,27 @@ final class Head {
             Kernel chunkKernel = kernel("head_log_probs");
             forEachChunk(new Chunks((int) logProbs.shape()[0], 0, true), cancellation, rows -> chunkKernel
                     .callWithList(
-                            lmHead.remainingBlocks(), normedHidden, lmHead.first(), targets, logProbs, rows, narrow)
+                            lmHead.remainingBlocks(), normedHidden, lmHead.first(), targets, logProbs, rows, isBf16)
                     .close());
         }
     }
 
     /** Returns the result of {@link SteelDecoder#topLogProbs}, flattened in row-major order. */
     float[] alternatives(
-            DeviceVectors weights, DeviceTensor before, DeviceTensor hidden, DeviceTensor targets, int count) {
+            DeviceVectors weights, DeviceTensor previousHidden, DeviceTensor hidden, DeviceTensor targets, int count) {
         try (TensorScope scope = new TensorScope()) {
             RowBlocks lmHead = lmHead(weights, scope);
             DeviceTensor topK = scope.own(memory.integers(count));
             DeviceTensor result = scope.own(kernel("head_alternatives")
                     .callWithList(
                             lmHead.remainingBlocks(),
-                            before,
+                            previousHidden,
                             hidden,
                             gain(weights, logitDivisor, scope),
                             lmHead.first(),
                             targets,
                             topK,
-                            narrow,
+                            isBf16,
                             eps));
             return HostCopy.floats(library, result);
         }

@@ -36,7 +36,14 @@ import org.steelworks.core.witness.JournalSite;
 
 /**
  * The job scheduler's connection to its journal, with one write in flight at a time. A failed journal is reopened with
- * exponential backoff, indefinitely. Reopening reveals whether the interrupted write was committed.
+ * exponential backoff, indefinitely. Reopening reveals whether the interrupted write was committed. The link runs in the
+ * scheduler's actor, which passes it the journal's replies and the messages declared here.
+ *
+ * <p>Transitions: DOWN → OPENING ({@link #open}) → READY ({@link #onOpened}) → WRITING → READY ({@link #onPersisted}). A
+ * failure or a takeover by another scheduler leads to DOWN.
+ *
+ * <p>An outage is separate from the state, and decides whether requests are refused. It begins with a failure, a takeover
+ * or a slow write, and ends when the state next becomes READY.
  */
 @NullUnmarked
 public final class JournalLink {
@@ -50,6 +57,7 @@ public final class JournalLink {
      */
     private static final Duration STABLE_AFTER = Duration.ofSeconds(30);
 
+    /** Changes are still accepted for this many ticks of an outage. */
     private static final int GRACE_TICKS = 4;
 
     /** A write that takes this many ticks counts as an outage, so further changes are refused. */
@@ -112,10 +120,14 @@ public final class JournalLink {
     private final Clock clock;
     private final ActorRef<JobJournal.Reply> answers;
     private final JournalSite site;
+    /** See {@link JournalRecovery#hasCompared}. */
     private final BooleanSupplier hasCompared;
+
     private final SnapshotSchedule snapshots = new SnapshotSchedule();
 
+    /** The child actor of the latest opening, or null before the first. */
     private ActorRef<JobJournal.Command> journal;
+
     private JobJournal.OpenOptions options;
     /** The committed state of the journal, or null before it has been opened. */
     private JournalMark mark;
@@ -126,25 +138,32 @@ public final class JournalLink {
 
     private CompletableFuture<Void> pruning = CompletableFuture.completedFuture(null);
     private int checksWithoutTables;
-    private long startedMs;
+    private long writeStartedMs;
     private long latencyMs = -1;
     private State state = State.DOWN;
+    /** The write in flight, or null. After a failure it stays here, in doubt, until the journal has been reopened. */
     private Write write;
-    private boolean asked;
+
+    private boolean requesterWaiting;
     private int writeTicks;
     private int outageTicks;
     private boolean probing;
     private int ticksUntilProbe = PROBE_TICKS;
-    private int failures;
+    private int failuresSinceOpened;
+    /** Counts the failures, including each failed opening. A slow write or a takeover does not count. */
     private int outages;
+
     private boolean stable = true;
+    /** Whether another scheduler has taken the journal since this one last began to open it. */
     private boolean takenOver;
+
     private boolean leaseFree;
     private boolean inOutage;
     /** Whether the current outage is only a slow write, with no error so far. */
     private boolean slowWriteOnly;
 
     private Reason outageReason = Reason.NONE;
+    /** When the current outage began, or else when the last one ended or this link was created. */
     private long sinceMs;
 
     public JournalLink(
@@ -284,12 +303,12 @@ public final class JournalLink {
 
     private void write(Write next, TableSnapshot snapshot) {
         write = next;
-        asked = next.asked() != null;
+        requesterWaiting = next.asked() != null;
         writeTicks = 0;
-        startedMs = clock.millis();
+        writeStartedMs = clock.millis();
         state = State.WRITING;
         if (next.events().stream().anyMatch(JournalLink::deletesAJob)) {
-            snapshots.onDeletion(startedMs);
+            snapshots.onDeletion(writeStartedMs);
         }
         journal.tell(new JobJournal.Persist(next.events(), snapshot));
     }
@@ -333,7 +352,7 @@ public final class JournalLink {
 
     /** Marks the journal as open, and returns the write whose outcome was unknown, or null. */
     public Write onOpened(JobJournal.Opened opened) {
-        failures = 0;
+        failuresSinceOpened = 0;
         mark = opened.table().mark();
         lastEvent = opened.lastEvent();
         uncheckedEvent = lastEvent;
@@ -349,7 +368,7 @@ public final class JournalLink {
     /** Applies the write in flight to the table, unless that was done beforehand, and returns it. */
     public Write onPersisted(long event, JobTable table) {
         lastEvent = event;
-        latencyMs = clock.millis() - startedMs;
+        latencyMs = clock.millis() - writeStartedMs;
         if (!write.applied()) {
             write.events().forEach(table::apply);
         }
@@ -376,7 +395,7 @@ public final class JournalLink {
 
     /** Whether the requester of the write in flight is still waiting for a reply. */
     public boolean isRequesterWaiting() {
-        return asked;
+        return requesterWaiting;
     }
 
     /**
@@ -392,10 +411,10 @@ public final class JournalLink {
         }
         probe();
         boolean failed = state != State.WRITING && !accepting();
-        if (write == null || !asked || (!failed && writeTicks < IN_DOUBT_TICKS)) {
+        if (write == null || !requesterWaiting || (!failed && writeTicks < IN_DOUBT_TICKS)) {
             return null;
         }
-        asked = false;
+        requesterWaiting = false;
         return write.asked();
     }
 
@@ -449,8 +468,9 @@ public final class JournalLink {
         stable = false;
         outages++;
         timers.cancel(new Stabilized());
-        long backoffMs = Math.min(MAX_BACKOFF.toMillis(), INITIAL_BACKOFF.toMillis() << Math.min(failures, 10));
-        failures++;
+        long backoffMs =
+                Math.min(MAX_BACKOFF.toMillis(), INITIAL_BACKOFF.toMillis() << Math.min(failuresSinceOpened, 10));
+        failuresSinceOpened++;
         timers.startSingleTimer(new Reopen(), Duration.ofMillis(backoffMs));
     }
 

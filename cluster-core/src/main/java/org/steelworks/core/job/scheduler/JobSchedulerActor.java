@@ -49,10 +49,15 @@ import org.steelworks.core.witness.Recovery;
 import org.steelworks.core.witness.WitnessProtocol;
 
 /**
- * The job scheduler's actor. It owns the table of jobs, which changes only when the journal has committed a write, and it
- * passes each message to the part that the message concerns. The parts only note what they learn. Whenever the journal can
- * accept a write, {@link #reconcile} asks the {@link #duties} in order for the next one. A journal outage therefore delays
- * work, but loses nothing.
+ * The job scheduler's actor, a cluster singleton. It owns the table of jobs, and passes each message to the part that the
+ * message concerns. The parts only note what they learn. Whenever the journal can accept a write, {@link #reconcile} asks
+ * the {@link #duties} in order for the next one. A journal outage therefore delays work, but loses nothing.
+ *
+ * <p>The table changes when the journal has committed a write. Each opening of the journal replaces the table, and
+ * {@link #onOpened} at once applies the committed events that the journal has lost.
+ *
+ * <p>The {@link Phase} holds the table, and only advances: Opening (no table yet) → Comparing → Serving. Comparing lasts
+ * until {@link JournalRecovery} has compared the journal with its witnesses, which keep copies of the jobs' records.
  */
 @NullUnmarked
 public final class JobSchedulerActor extends AbstractBehavior<Command> {
@@ -79,9 +84,11 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
     private final JobSettings settings;
     private final Clock clock;
     private final boolean holdInterruptedJobs;
+    /** Follows the locations of the jobs' folders. It has nothing to do with places in the queue. */
     private final JobPlaces places;
+
     private final ActiveRuns runs;
-    private final RunJournalEvents records;
+    private final RunJournalEvents runEvents;
     private final RunSupervisor supervisor;
     private final RunSuspension suspension;
     private final Allocator allocator;
@@ -89,7 +96,9 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
     private final JournalRecovery recovery;
     private final JobRequests requests;
     private final DeviceKeeper devices;
+    /** Applies the cluster's findings to the folders of training jobs that have no run. */
     private final JobReviews reviews;
+
     private final ActorRef<NoticePublisher.Message> notices;
     private final JobWatch watch = new JobWatch();
     private final List<Duty> duties;
@@ -115,7 +124,7 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
         this.holdInterruptedJobs = holdInterruptedJobs.getAsBoolean();
         this.places = new JobPlaces(launcher, settings.replicated(), clock);
         this.runs = new ActiveRuns(context, recipes, launcher, places);
-        this.records = new RunJournalEvents(runs, clock);
+        this.runEvents = new RunJournalEvents(runs, clock);
         this.suspension = new RunSuspension(runs, timers);
         this.devices = new DeviceKeeper(context, runs, clock);
         this.allocator = new Allocator(settings, runs, devices.census(), watch, launcher.isJoinable(), clock);
@@ -279,13 +288,13 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
     }
 
     private void onOpened(JobJournal.Opened opened) {
-        JobTable held = phase instanceof Phase.Opening ? null : phase.table();
+        JobTable previous = phase instanceof Phase.Opening ? null : phase.table();
         JobTable table = opened.table();
         phase = phase.opened(table);
         boolean requesterWaiting = journal.isRequesterWaiting();
         Write inDoubt = journal.onOpened(opened);
         // Requests are answered from the table, so it must not lack these events even for a moment.
-        List<JobEvent> lost = recovery.onOpened(table, opened.hasGap(), held);
+        List<JobEvent> lost = recovery.onOpened(table, opened.hasGap(), previous);
         lost.forEach(table::apply);
         places.onRecordsLoaded(table);
         if (phase instanceof Phase.Serving) {
@@ -401,7 +410,7 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
             places.probe(phase.table(), runs, getContext().getSelf());
         }
         boolean timeDue = phase instanceof Phase.Serving
-                && records.nextTimeWrite(phase.table(), watch::changed).isPresent();
+                && runEvents.nextTimeWrite(phase.table(), watch::changed).isPresent();
         boolean devicesDue = devices.onTick();
         boolean journalDue = !journal.ready() || !recovery.isIdle() || journal.isSnapshotDue(phase.table());
         return reviews.onTick() || devicesDue || timeDue || journalDue || queueChanged ? reconcile() : this;
@@ -438,11 +447,11 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
                 devices::nextWrite,
                 table -> reviews.nextWrite(table, watch::changed),
                 supervisor::nextStartsWrite,
-                table -> records.nextRegroupWrite(table, watch::changed),
-                table -> records.nextKindWrite(table, () -> queueChanged = true),
-                table -> records.nextTimeWrite(table, watch::changed),
+                table -> runEvents.nextRegroupWrite(table, watch::changed),
+                table -> runEvents.nextKindWrite(table, () -> queueChanged = true),
+                table -> runEvents.nextTimeWrite(table, watch::changed),
                 supervisor::nextEndsWrite,
-                table -> records.nextFirstStepsWrite(table, watch::changed),
+                table -> runEvents.nextFirstStepsWrite(table, watch::changed),
                 supervisor::nextRestartWrite,
                 table -> {
                     supervisor.launchMissingRuns(table);

@@ -107,13 +107,16 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         }
     }
 
+    /** A node's periodic sample of its resources. */
     public record NodeRead(NodeFigures figures) implements Update {}
 
+    /** A node's periodic report on its certificate, its database and its copies of job folders. */
     public record DutiesRead(NodeDuties duties) implements Update {}
 
     /** Part of the roster of another control node. */
     public record NodesKnown(List<KnownNode> nodes) implements Update {}
 
+    /** Removes a node from the list of missing nodes. The reply is false if the node was not missing. */
     record Dismiss(String node, ActorRef<Boolean> replyTo) implements Command {}
 
     private record Boards(Set<ActorRef<Command>> actors) implements Command {}
@@ -128,6 +131,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     record GetSnapshot(ActorRef<ClusterSnapshot> replyTo) implements Command {}
 
+    /** Replays the changes whose id is above {@code after}, or sends a reset if they are not all kept. */
     record Subscribe(long after, ActorRef<StatusChange> subscriber) implements Command {}
 
     /** A timer tick that re-evaluates the alerts, because some are caused by the absence of updates. */
@@ -146,14 +150,19 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
             new BoundedTable<>(MAX_JOBS, job -> job.state().ended());
     private final BoundedTable<NodeFigures> nodes = new BoundedTable<>(MAX_NODES, figures -> false);
     private final Consumer<NodeFigures> figuresListener;
+    /** What the alerts need besides the latest values, mainly how long each condition has lasted. */
     private final BoardHistory history;
+
     private final HealthHistory health = new HealthHistory(MAX_NODES + MAX_ACTORS + MAX_WORKERS);
     private final Acknowledgements acknowledgements = new Acknowledgements();
     private final NodeRoster roster;
     private final ActorRef<RosterFile.Content> rosterFile;
     private Set<ActorRef<Command>> boards = Set.of();
+    /** The names of the unreachable nodes in {@link #members}. */
     private Set<String> unreachable = Set.of();
+    /** The roster's missing nodes as last published. */
     private List<KnownNode> missing = List.of();
+
     private List<EphemeralMachine> ephemeral = List.of();
     private boolean rosterBroadcastPending;
     private final RecentEvents events = new RecentEvents(KEPT_EVENTS);
@@ -161,7 +170,9 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     private final Set<ActorRef<StatusChange>> subscribers = new LinkedHashSet<>();
     private ClusterView members = new ClusterView(List.of());
     private long changeId;
-    private ClusterSnapshot snapshot;
+    /** Null after each change, until the next request. Alerts and health are added for each request. */
+    private ClusterSnapshot cachedSnapshot;
+    /** The alerts at the last {@link #updateAlerts}. An alert that continues takes its start time from here. */
     private List<Alert> alerts = List.of();
 
     private StatusBoard(
@@ -348,7 +359,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         NodeFigures figures = sample.figures().receivedAt(clock.millis());
         nodes.put(figures.node(), figures);
         figuresListener.accept(figures);
-        snapshot = null;
+        cachedSnapshot = null;
         return this;
     }
 
@@ -382,7 +393,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     private void updateAlerts() {
         List<Alert> before = alerts;
-        List<Alert> current = alerts();
+        List<Alert> current = computeAlerts();
         alerts = current;
         if (!alertKeys(current).equals(alertKeys(before))) {
             publish(
@@ -431,7 +442,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                 .toList();
     }
 
-    private List<Alert> alerts() {
+    private List<Alert> computeAlerts() {
         long now = clock.millis();
         ClusterFacts facts = history.facts(
                 members.members(),
@@ -500,7 +511,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     private Behavior<Command> onRunTimed(RunTimed timed) {
         history.times(timed.job(), timed.times());
-        snapshot = null;
+        cachedSnapshot = null;
         return this;
     }
 
@@ -528,8 +539,9 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         return this;
     }
 
+    /** Sends a change to the subscribers. A null value means that the named item was removed. */
     private void publish(Subject subject, String name, Object value) {
-        snapshot = null;
+        cachedSnapshot = null;
         changeId++;
         StatusChange change = new StatusChange(changeId, subject, name, value);
         changes.addLast(change);
@@ -540,8 +552,8 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     }
 
     private Behavior<Command> onGetSnapshot(GetSnapshot get) {
-        if (snapshot == null) {
-            snapshot = new ClusterSnapshot(
+        if (cachedSnapshot == null) {
+            cachedSnapshot = new ClusterSnapshot(
                     clock.millis(),
                     changeId,
                     members.members(),
@@ -562,7 +574,8 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                     Map.of());
         }
         get.replyTo()
-                .tell(snapshot.withAlerts(clock.millis(), alerts(), history.control(clock.millis()), health.current()));
+                .tell(cachedSnapshot.withAlerts(
+                        clock.millis(), computeAlerts(), history.control(clock.millis()), health.current()));
         return this;
     }
 
