@@ -129,7 +129,7 @@ final class ClusterSchedule {
 
     /** Gives the first jobs a time limit that most of them use up. */
     ClusterSchedule withTimeLimits() {
-        world.jobs.forEach(job -> job.timeLimitSeconds = 2 + random.nextInt(20));
+        world.jobs.forEach(job -> job.timeLimitSeconds = 2L + random.nextInt(20));
         return this;
     }
 
