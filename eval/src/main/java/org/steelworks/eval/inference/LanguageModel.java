@@ -104,6 +104,7 @@ public final class LanguageModel implements AutoCloseable {
     }
 
     /** Loads a model with its adapter merged into the weights, so that it computes what its export computes. */
+    @SuppressWarnings("UnnecessaryMethodReference") // The reference hides the type by which the adapter is found.
     public static LanguageModel loadMerged(ModelChoice choice, ModelDevice modelDevice) throws IOException {
         return load(
                 choice,
