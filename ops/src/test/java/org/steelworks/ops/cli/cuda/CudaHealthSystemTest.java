@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -86,8 +87,23 @@ class CudaHealthSystemTest {
                     .readTree(nodes.get("/api/v1/jobs/" + job + "/curves").body())
                     .path("curves");
             assertThat(curves.at("/gpu_utilization/value/0").asDouble()).isEqualTo(0.97);
-            assertThat(curves.at("/gpu_memory_gib/value/0").asDouble()).isEqualTo(1.5);
+            // The curve has the other program's 1.5 GiB and the worker's cache, which only grows. It has three
+            // decimals.
+            assertThat(curves.at("/gpu_memory_gib/value/0").asDouble())
+                    .isGreaterThan(1.5)
+                    .isLessThanOrEqualTo(1.5 + allocatedGib() + 0.0005);
         }
+    }
+
+    /** The memory that the processes have allocated on GPU 2, by the stand-in's own count. */
+    private double allocatedGib() throws IOException {
+        long bytes = 0;
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "allocated-2-*")) {
+            for (Path file : files) {
+                bytes += Long.parseLong(Files.readString(file).strip());
+            }
+        }
+        return bytes / (double) (1L << 30);
     }
 
     private static void checkValues(NodeProcesses nodes) throws Exception {
