@@ -136,7 +136,7 @@ public final class EvalJob extends ProcessPoolJob {
         Optional<EvalMetadata> recorded = folder.metadata();
         startPool(folder::recipe);
         if (recorded.isPresent()) {
-            begin(recorded.get());
+            begin(recorded.get(), folder.isPublished(recorded.get()));
         }
     }
 
@@ -166,11 +166,14 @@ public final class EvalJob extends ProcessPoolJob {
 
     /**
      * Sets up the journal and tracker from the metadata that the first process reported, possibly before a relaunch.
+     *
+     * @param published whether an earlier launch has written the results. Without stored metadata, they may be those of
+     *     another checkpoint
      */
-    private void begin(EvalMetadata first) throws IOException {
+    private void begin(EvalMetadata first, boolean published) throws IOException {
         metadata = first;
         request.replyTo().tell(new RunUpdate.KindFound(DeviceKind.of(first.device())));
-        if (folder.isPublished(first)) {
+        if (published) {
             finish();
             return;
         }
@@ -185,7 +188,7 @@ public final class EvalJob extends ProcessPoolJob {
         EvalMetadata reported = EvalMetadata.read(text);
         if (metadata == null) {
             folder.saveMetadata(reported);
-            begin(reported);
+            begin(reported, false);
         }
         Optional<String> difference = metadata.difference(reported);
         if (difference.isPresent()) {

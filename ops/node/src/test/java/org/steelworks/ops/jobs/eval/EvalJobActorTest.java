@@ -203,6 +203,29 @@ class EvalJobActorTest {
         assertThat(ScoresFile.read(run)).extracting(Score::step).containsExactly(1L, 2L);
     }
 
+    /** The previous checkpoint's results look new if file times are coarse, or after a kill between two checkpoints. */
+    @Test
+    void shouldScoreACheckpointWithoutMetadataEvenIfResultsLookNew() throws IOException {
+        Files.writeString(
+                TinyModel.writeRun(temp.resolve("run"), 1).resolve("recipe.resolved.yaml"), "kind: pretrain\n");
+        TestProbe<EvalProtocol.Order> host = kit.createTestProbe();
+        kit.system().receptionist().tell(Receptionist.register(EvalProtocol.KEY, host.getRef()));
+        launch("run", ", checkpoints: all", false, 1);
+        EvalProtocol.Order order = host.receiveMessage(TIMEOUT);
+        Path results = Files.createDirectories(temp.resolve("job/results/earlier"));
+        Files.writeString(results.resolve("results_2025.json"), "{}");
+        EvalMetadata metadata = new EvalMetadata("digest", Map.of(), Map.of("cmmlu_arts", 4L), Map.of());
+
+        order.replyTo().tell(new EvalProtocol.Ready(order.process(), metadata.toJson()));
+
+        while (order.task().isEmpty()) {
+            order = host.receiveMessage();
+        }
+        assertThat(order)
+                .extracting(EvalProtocol.Order::task, EvalProtocol.Order::from, EvalProtocol.Order::to)
+                .containsExactly("cmmlu_arts", 0L, 4L);
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"", "null", "{\"identity\": \"ab", "{\"samples\": {}}"})
     void shouldFailOnCorruptMetadataWithoutOverwritingIt(String damaged) throws IOException {
