@@ -203,6 +203,9 @@ public final class JobSchedulerActor extends AbstractBehavior<Command> {
                     return reconcile();
                 })
                 .onMessage(JobReviews.Reviewed.class, reviewed -> {
+                    if (phase instanceof Phase.Opening) {
+                        return this;
+                    }
                     reviews.onReviewed(phase.table(), reviewed);
                     return reconcile();
                 })

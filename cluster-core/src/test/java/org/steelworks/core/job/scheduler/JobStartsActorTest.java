@@ -11,6 +11,10 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
@@ -33,6 +37,7 @@ import org.steelworks.core.job.Recipes;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.recipe.RecipeReader;
@@ -58,6 +63,9 @@ class JobStartsActorTest {
     private ActorRef<JobScheduler.Command> scheduler;
     private Function<Path, ModelSpec> models = path -> MODEL;
     private JobId job;
+    private final AtomicInteger schedulerStarts = new AtomicInteger();
+    /** A message that the next scheduler gets before its journal has opened. */
+    private final AtomicReference<JobScheduler.Command> leftover = new AtomicReference<>();
 
     @BeforeEach
     void submitAJob() throws IOException {
@@ -93,7 +101,11 @@ class JobStartsActorTest {
                 JournalSite.NONE,
                 Clock.systemUTC(),
                 () -> false,
-                behavior -> Behaviors.monitor(JobScheduler.Command.class, schedulerMessages.getRef(), behavior)));
+                behavior -> Behaviors.setup(context -> {
+                    schedulerStarts.incrementAndGet();
+                    Optional.ofNullable(leftover.getAndSet(null)).ifPresent(context.getSelf()::tell);
+                    return Behaviors.monitor(JobScheduler.Command.class, schedulerMessages.getRef(), behavior);
+                })));
         scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 8)));
     }
 
@@ -196,6 +208,31 @@ class JobStartsActorTest {
         report(third, new RunUpdate.Regrouped(1, List.of("n/w0", "n/w1"), "cpu"));
         restartScheduler();
         assertThat(awaitFailureReason()).contains("interrupted 3 times in a row");
+    }
+
+    @Test
+    void shouldDropAReviewThatAnEarlierSchedulerStarted() {
+        assertRelaunchDespite(new JobReviews.Reviewed(List.of(), Map.of(), Map.of()));
+    }
+
+    @Test
+    void shouldDropAFolderProbeThatAnEarlierSchedulerStarted() throws IOException {
+        JobId next = new JobId("pretrain-0002");
+
+        assertRelaunchDespite(new JobPlaces.Probed(Map.of(next, Reason.plain("its folder is missing")), Set.of()));
+
+        submit("other.json");
+        assertThat(awaitLaunch().job()).isEqualTo(next);
+    }
+
+    private void assertRelaunchDespite(JobScheduler.Command stale) {
+        awaitLaunch();
+        leftover.set(stale);
+
+        restartScheduler();
+
+        assertThat(awaitLaunch().job()).isEqualTo(job);
+        assertThat(schedulerStarts).hasValue(2);
     }
 
     @Test
