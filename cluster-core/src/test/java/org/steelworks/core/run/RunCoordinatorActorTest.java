@@ -148,6 +148,11 @@ class RunCoordinatorActorTest {
         return worker;
     }
 
+    /** The first offer decides the run's fingerprint. A slot counts as claimed before its worker has made one. */
+    private static void awaitOffer(ScriptedWorker worker) {
+        await().atMost(DEADLINE).until(() -> worker.hasOffered);
+    }
+
     private void advance(long targetStep) {
         workers.forEach(worker -> worker.advance(targetStep));
     }
@@ -492,8 +497,7 @@ class RunCoordinatorActorTest {
     @Faults(60)
     void shouldRejectAWorkerAndNameTheMismatchedFingerprintItem() {
         launch(2, 1);
-        worker(FINGERPRINT);
-        await().atMost(DEADLINE).until(() -> status().claimed() == 1);
+        awaitOffer(worker(FINGERPRINT));
         ScriptedWorker mismatched = worker(new Fingerprint(Map.of("library", "2.7.1", "threads", "2")));
 
         await().atMost(DEADLINE).until(() -> !mismatched.eventLog.isEmpty());
@@ -517,8 +521,7 @@ class RunCoordinatorActorTest {
         items.put(Fingerprint.FAILED_MATMULS, "upcast");
         Fingerprint upcasting = new Fingerprint(items);
         launch(2, 1);
-        worker(firstUpcasts ? upcasting : FINGERPRINT);
-        await().atMost(DEADLINE).until(() -> status().claimed() == 1);
+        awaitOffer(worker(firstUpcasts ? upcasting : FINGERPRINT));
         ScriptedWorker other = worker(firstUpcasts ? FINGERPRINT : upcasting);
 
         await().atMost(DEADLINE).until(() -> !other.eventLog.isEmpty());

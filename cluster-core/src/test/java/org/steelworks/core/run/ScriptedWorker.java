@@ -83,6 +83,9 @@ final class ScriptedWorker {
     /** While true, the results of audits do not reach the coordinator. */
     volatile boolean losesAuditResults;
 
+    /** Whether an offer has been sent. It then precedes the offers of workers that are created later. */
+    volatile boolean hasOffered;
+
     final AtomicInteger plans = new AtomicInteger();
     final AtomicInteger planReminders = new AtomicInteger();
     private WorkerProtocol.Enter keptPlan;
@@ -253,6 +256,7 @@ final class ScriptedWorker {
                 fingerprint.items().containsKey(Fingerprint.FAILED_MATMULS)
                         ? Reason.plain("a gradient differs")
                         : Reason.NONE));
+        hasOffered = true;
     }
 
     private void sendToCoordinator(WorkerProtocol.FromWorker message) {

@@ -42,6 +42,7 @@ import org.steelworks.ops.transfer.upload.UploadStore;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class StandbyActorTest {
     private static final int PIECE = JobsFolder.MAX_READ_BYTES;
+    private static final Duration DEADLINE = Duration.ofMinutes(2);
 
     private Node leader;
     private Node standby;
@@ -56,8 +57,8 @@ class StandbyActorTest {
             return new Node(kit, jobs, tracker, new UploadStore(settings, Clock.systemUTC()));
         }
 
-        /** Runs a copier until each file has arrived from the other node. */
-        void assertCopies(boolean subfolders, Node other, List<String> files) throws IOException {
+        /** Runs a copier until each file equals the other node's. A request that times out leaves a partial file. */
+        void assertCopies(boolean subfolders, Node other, List<String> files) {
             ActorRef<Standby.Command> copier = kit.spawn(
                     Standby.create(
                             new CopiedJobs(jobs, "node", FactFolder.in(jobs)),
@@ -65,18 +66,20 @@ class StandbyActorTest {
                             new CopyHealth(Clock.systemUTC()),
                             subfolders),
                     DispatcherSelector.blocking());
-            await(() -> files.stream().map(jobs::resolve).allMatch(Files::exists));
+            Awaitility.await().atMost(DEADLINE).untilAsserted(() -> {
+                for (String file : files) {
+                    assertThat(jobs.resolve(file)).exists();
+                    assertThat(Files.mismatch(jobs.resolve(file), other.jobs.resolve(file)))
+                            .as(file)
+                            .isEqualTo(-1);
+                }
+            });
             kit.stop(copier);
-            for (String file : files) {
-                assertThat(Files.mismatch(jobs.resolve(file), other.jobs.resolve(file)))
-                        .as(file)
-                        .isEqualTo(-1);
-            }
         }
     }
 
     private static void await(Callable<Boolean> condition) {
-        Awaitility.await().atMost(Duration.ofMinutes(2)).until(condition);
+        Awaitility.await().atMost(DEADLINE).until(condition);
     }
 
     @BeforeAll
