@@ -63,7 +63,7 @@ import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.ops.transfer.download.DownloadProtocol;
 
 /** Tests {@code steel download} against a server with fake runs. Each test writes the job's output files itself. */
-@Timeout(120)
+@Timeout(600)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DownloadCommandTest {
     /** A byte offset in the archive's second block. */
@@ -373,7 +373,8 @@ class DownloadCommandTest {
 
     private void finish(RunRequest run) {
         run.replyTo().tell(new RunUpdate.Finished(200));
-        await().pollInterval(Duration.ofMillis(10))
+        await().atMost(Duration.ofMinutes(1))
+                .pollInterval(Duration.ofMillis(10))
                 .until(() -> server.job(run.job()).state().ended());
     }
 

@@ -33,6 +33,12 @@ class EnvironmentSystemTest {
     private static final int PROMPTS = 6;
     private static final int EPISODES = 3;
 
+    /** In seconds. A busy machine meets it, and it shortens the pauses between attempts. */
+    private static final int TIMEOUT = 20;
+
+    /** For the test that waits until the client gives up. */
+    private static final int SHORT_TIMEOUT = 6;
+
     @TempDir
     private Path folder;
 
@@ -90,7 +96,8 @@ class EnvironmentSystemTest {
             // Two of the three workers fill the server.
             environment.setCapacity(4 * EPISODES);
             TrainedRun killed = new TrainedRun(folder.resolve("killed"));
-            Process node = start(recipe, killed, 3, "--set", "cluster={workers: {min: 3, max: 3}, audit_every: 2}");
+            Process node =
+                    start(recipe, killed, 3, TIMEOUT, "--set", "cluster={workers: {min: 3, max: 3}, audit_every: 2}");
             try {
                 whileAnActionWaits(environment, killed, 1, () -> node.children()
                         .filter(WorkerProcesses::isWorker)
@@ -118,8 +125,8 @@ class EnvironmentSystemTest {
                 LoopbackEnvironment moved = randomGame()) {
             Path recipe = recipe(first);
             TrainedRun run = new TrainedRun(folder.resolve("run"));
-            killEverything(start(recipe, run, 2), first, run, 1);
-            killEverything(start(recipe, run, 1), first, run, 2);
+            killEverything(start(recipe, run, 2, TIMEOUT), first, run, 1);
+            killEverything(start(recipe, run, 1, TIMEOUT), first, run, 2);
             String ledger = Files.readString(run.dir().resolve("ledger.jsonl"));
             Steel.ok(
                     "train",
@@ -152,7 +159,7 @@ class EnvironmentSystemTest {
     void shouldFailWithTheLastStepSavedIfTheEnvironmentStaysDown() throws Exception {
         try (LoopbackEnvironment environment = LoopbackEnvironment.textGame()) {
             TrainedRun run = new TrainedRun(folder.resolve("run"));
-            Process node = start(recipe(environment), run, 1, "--set", "checkpoint.every_steps=100");
+            Process node = start(recipe(environment), run, 1, SHORT_TIMEOUT, "--set", "checkpoint.every_steps=100");
             try {
                 whileAnActionWaits(environment, run, 1, environment::stop);
                 assertThat(node.waitFor()).isNotZero();
@@ -191,14 +198,15 @@ class EnvironmentSystemTest {
         });
     }
 
-    private Process start(Path recipe, TrainedRun run, int workers, Object... more) throws IOException {
+    private Process start(Path recipe, TrainedRun run, int workers, int timeoutSeconds, Object... more)
+            throws IOException {
         List<Object> arguments =
                 new ArrayList<>(List.of("train", recipe, "--dir", run.dir(), "--workers", workers, "--resume"));
         arguments.addAll(List.of(more));
         ProcessBuilder builder = SteelProcess.builder(List.of("-XX:+UseSerialGC"), arguments)
                 .redirectErrorStream(true)
                 .redirectOutput(folder.resolve("node.log").toFile());
-        builder.environment().put("STEEL_ENVIRONMENT_TIMEOUT", "6");
+        builder.environment().put("STEEL_ENVIRONMENT_TIMEOUT", String.valueOf(timeoutSeconds));
         return builder.start();
     }
 

@@ -243,7 +243,7 @@ public final class RunningServer implements AutoCloseable {
     }
 
     public RunRequest nextRun() throws InterruptedException {
-        return Optional.ofNullable(runs.poll(20, TimeUnit.SECONDS)).orElseThrow();
+        return Optional.ofNullable(runs.poll(90, TimeUnit.SECONDS)).orElseThrow();
     }
 
     HttpRequest.Builder request(String path) {

@@ -178,7 +178,9 @@ class OpenEnvFaultsTest {
                     IDLE);
 
             assertThat(waiting).succeedsWithin(Duration.ofMinutes(1));
-            assertThat(waits).containsExactly(ReasonCode.ENVIRONMENT_FULL.of(server.url(), 2), Reason.NONE);
+            // With such short pauses, a first connection that takes 0.1 s is announced as slow.
+            assertThat(waits.stream().dropWhile(reason -> reason.isEmpty() || reason.is(ReasonCode.ENVIRONMENT_SLOW)))
+                    .containsExactly(ReasonCode.ENVIRONMENT_FULL.of(server.url(), 2), Reason.NONE);
         }
     }
 

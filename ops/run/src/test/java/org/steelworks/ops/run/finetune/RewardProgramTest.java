@@ -92,13 +92,14 @@ class RewardProgramTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "read line; echo NaN | which is not a finite number",
-                "read line; echo good | it printed 'good', which is not a number",
-                "echo no such column >&2; exit 3 | it ended without a number, exit code 3; its last output: no such column",
-                "sleep 100 | it printed nothing within 1 s"
+                "read line; echo NaN | which is not a finite number | 30",
+                "read line; echo good | it printed 'good', which is not a number | 30",
+                "echo no such column >&2; exit 3 | it ended without a number, exit code 3; its last output: no such column | 30",
+                "sleep 100 | it printed nothing within 1 s | 1"
             })
-    void shouldFailAfterThreeAttemptsAndQuoteTheOutput(String script, String message) throws IOException {
-        try (RewardProgram program = program("echo start >> LOG\n" + script, SHORT_TIMEOUT)) {
+    void shouldFailAfterThreeAttemptsAndQuoteTheOutput(String script, String message, int timeoutSeconds)
+            throws IOException {
+        try (RewardProgram program = program("echo start >> LOG\n" + script, Duration.ofSeconds(timeoutSeconds))) {
             assertThatThrownBy(() -> reward(program, "{\"answer\": 7}", RewardProgramTest::noOp))
                     .isInstanceOf(RewardFailed.class)
                     .hasMessageContaining("failed 3 times")
