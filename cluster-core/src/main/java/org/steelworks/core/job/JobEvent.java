@@ -73,7 +73,10 @@ public sealed interface JobEvent {
         }
     }
 
-    /** Written if jobs have run for a while without another event, so that downtime does not count as usage. */
+    /**
+     * Written if jobs have run for a while without another event, so that downtime does not count as usage. Each
+     * snapshot is also stored with one.
+     */
     record Alive(long fence, long atMs) implements JobEvent {
         public static final long INTERVAL_MS = 600_000;
 
@@ -181,7 +184,7 @@ public sealed interface JobEvent {
         }
     }
 
-    /** Workers were granted and a run started, the {@code attempt}th of this job. */
+    /** Workers were granted for the job's {@code attempt}th run. The run starts after the commit. */
     record Launched(long fence, long atMs, String job, int attempt, int workers) implements JobEvent {
         @Override
         public void accept(Visitor visitor) {
@@ -364,7 +367,10 @@ public sealed interface JobEvent {
         }
     }
 
-    /** The run has saved and ended for another job, and the job is queued again. */
+    /**
+     * The run has ended, and the job is queued again. The cause may be another job, a change of the device kind, a
+     * round of its sweep, or an unusable folder. If the folder is the cause, {@code step} may have no checkpoint.
+     */
     record Paused(long fence, long atMs, String job, long step, Reason cause) implements JobEvent {
         @Override
         public void accept(Visitor visitor) {

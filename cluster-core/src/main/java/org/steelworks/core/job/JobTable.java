@@ -43,8 +43,8 @@ import org.steelworks.core.witness.Recovery;
  * <p>An event with a fencing number below the highest one seen comes from a superseded scheduler, so it is counted and
  * ignored. Every other event advances the journal's clock. That clock is the version of each {@link JobRecord} that the
  * event changes, by which witnesses tell the newer of two copies. A journal with a gap may name a job that the table
- * lacks, and such an event creates no job. A deleted job's version also has {@link JobRecord#DELETED} added, so that it
- * exceeds that of every live copy.
+ * lacks, and such an event creates no job. It may still leave {@link Details}, which no snapshot keeps. A deleted job's
+ * version also has {@link JobRecord#DELETED} added, so that it exceeds that of every live copy.
  *
  * <p>A new field of {@link Details} must also be in {@link JobRecord.Live}, {@link #record} and
  * {@link #restore(JobRecord)}. Otherwise snapshots and witnesses lose it.

@@ -80,7 +80,10 @@ final class RunDriver implements CoordinatorPort {
 
     private long timesShownNs;
     private List<WorkerTime> shownTimes = List.of();
-    /** Empty unless a shard is damaged. The run then fails with this reason instead of stopping or finishing. */
+    /**
+     * Empty unless a shard is damaged. The run then fails with this reason instead of stopping or finishing. Only a
+     * suspension that leaves the workers claimed still ends as a stop.
+     */
     private Reason shardCorruption = Reason.NONE;
 
     RunDriver(

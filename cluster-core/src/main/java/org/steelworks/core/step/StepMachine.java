@@ -32,8 +32,8 @@ import org.steelworks.core.protocol.StepNotice;
  * other generations are dropped before they reach this class.
  *
  * <p>No member can be two decided steps ahead of another: step t + 1 needs every member's Prepared(t + 1), which is
- * sent only after deciding t. Two {@link StepState}s therefore suffice, and a buffer of step t may be reused once
- * Prepared(t) is sent.
+ * sent only after deciding t. Two {@link StepState}s therefore suffice. Once it has sent Prepared(t), a member
+ * accepts the gradient roots of step t + 1 and the weights after step t.
  *
  * <p>This class sequences a step: compute, reduce, prepare, decide, apply. {@link CatchUp} fetches the base,
  * {@link Reductions} sums gradients, {@link ItemAdmission} and {@link ItemSender} exchange items with peers,
@@ -493,7 +493,7 @@ public final class StepMachine {
 
     /**
      * Called when a computation has failed in a way that would recur on any worker. The coordinator may be away, so the
-     * report is repeated until it stops the generation.
+     * report is repeated until it stops the generation. This call does not stop the member.
      */
     public void onFailed(String reason) {
         failure = new StepNotice.Failed(generation(), reason);

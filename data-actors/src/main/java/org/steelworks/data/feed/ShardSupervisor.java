@@ -36,8 +36,9 @@ import org.steelworks.data.shard.format.InvalidShard;
 
 /**
  * Owns one run's open shards on a node, and serves them through the node's {@link FeedAgent}. It keeps no persistent
- * state, and closes the shards once all reads have ended. {@link FeedHost} spawns it, and the run's {@link RemoteFeed}
- * sends the commands. Answers go to the reply address of the last accepted {@link Open}.
+ * state, and closes the shards once all reads have ended. {@link FeedHost} spawns it on the blocking dispatcher, and
+ * sends {@link Open} and {@link Stop}. The run's {@link RemoteFeed} sends the other commands. Answers go to the reply
+ * address of the last accepted {@link Open}.
  *
  * <p>{@link Open} is answered with {@link Opened} or {@link OpenFailed}, or with {@link Here} if opening is still in
  * progress. The requester may receive {@link FeedFailed} at any later time, and again after each further {@link Serve}.

@@ -23,7 +23,9 @@ import org.steelworks.gpu.tensor.TensorScope;
  * The final norm, LM head and loss, computed in chunks of rows. A row is one position of the batch. Device thread only.
  *
  * <p>{@link Network} owns the constant tensors that the constructor receives. The head itself owns only the cached LM
- * head. A new loss on the logits is a {@link ChunkLoss} for {@link #backward} and {@link #forward}.
+ * head. A new loss on the logits is a {@link ChunkLoss} for {@link #backward} and {@link #forward}. List its
+ * kernel in {@code TrainingKernels}, and in {@code KernelLibrary.KERNELS_WITH_LOGITS} to get the capped variant. A loss
+ * on the targets' log-probabilities and entropies is a {@link TokenObjective}, and needs no new kernel.
  */
 final class Head {
     /** Limits a chunk's logits to 64 MiB, unless a large vocabulary would leave too few rows per matmul. */
@@ -37,7 +39,10 @@ final class Head {
      */
     private static final int CUDA_ROWS = 4096;
 
-    /** Limits a chunk's fp32 logits on a GPU to 2.5 GiB. Vocabularies of up to 163,840 tokens keep all rows. */
+    /**
+     * Limits a chunk's fp32 logits on a GPU to 2.5 GiB, if {@link Arithmetic#boundsGpuLogits}. Vocabularies of up to
+     * 163,840 tokens keep all rows.
+     */
     private static final long CUDA_CHUNK_ELEMENTS = 640L << 20;
 
     /** The number of rows per chunk. It affects the summation order, so it is part of the fingerprint. */

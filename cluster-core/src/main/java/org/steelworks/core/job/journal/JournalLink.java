@@ -71,7 +71,7 @@ public final class JournalLink {
 
     /** An empty database gets its tables after this many checks, because a dump may be about to fill it. */
     private static final int CHECKS_BEFORE_CREATING = 5;
-    /** The number of ticks between health checks of an idle journal. */
+    /** The number of ticks between health checks, which renew the lease. Only ticks in the state READY count. */
     private static final int PROBE_TICKS = 10;
 
     /**

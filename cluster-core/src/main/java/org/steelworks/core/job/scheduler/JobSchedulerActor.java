@@ -50,8 +50,11 @@ import org.steelworks.core.witness.WitnessProtocol;
 
 /**
  * The job scheduler's actor, a cluster singleton. It owns the table of jobs, and passes each message to the part that the
- * message concerns. The parts only note what they learn. Whenever the journal can accept a write, {@link #reconcile} asks
- * the {@link #duties} in order for the next one. A journal outage therefore delays work, but loses nothing.
+ * message concerns. Most parts only note what they learn. Whenever the journal can accept a write, {@link #reconcile}
+ * asks the {@link #duties} in order for the next one. A journal outage therefore delays their work, but loses nothing.
+ *
+ * <p>{@link JobRequests} starts the writes of requests itself. It refuses changes during an outage. A new
+ * {@link Change} needs a branch in {@link JobChanges#decide}, which otherwise casts it to {@link JobScheduler.Scale}.
  *
  * <p>The table changes when the journal has committed a write. Each opening of the journal replaces the table, and
  * {@link #onOpened} at once applies the committed events that the journal has lost.

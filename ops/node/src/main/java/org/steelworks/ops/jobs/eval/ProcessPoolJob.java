@@ -51,6 +51,8 @@ import org.steelworks.ops.run.files.RunObservation;
  * <p>A subclass calls {@link #subscribeToHosts} once, and {@link #startPool} for each piece of work, such as a checkpoint.
  * The job is idle before its first pool and after {@link #clearPool}. While it {@linkplain #isClosing is closing}, it
  * starts no process and ignores their reports. After {@link #end}, the actor lives until its parent stops it.
+ *
+ * <p>{@link RunCommand.Pause} and {@link RunCommand.Abandon} end the job at once, like a stop or a suspension.
  */
 abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);

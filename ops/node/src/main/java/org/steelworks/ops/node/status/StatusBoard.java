@@ -43,11 +43,13 @@ import org.steelworks.ops.platform.machine.NodeFigures;
 
 /**
  * Holds the cluster state for the dashboard and the API. It collects updates about members, workers, actors, jobs and
- * runs in bounded memory, and publishes each change to its subscribers.
+ * runs in bounded memory, and publishes changes to its subscribers. Node samples, duties, step times and evictions from
+ * a full table are not published.
  *
  * <p>Each node that serves HTTP has one board. The board subscribes to the job scheduler, and other senders find it
- * under {@link #KEY}. Updates may be lost or repeated, and the last update for a name wins. A new board is rebuilt from
- * subsequent updates. Only the {@link NodeRoster} is persisted and exchanged between boards.
+ * under {@link #KEY}. Updates may be lost or repeated, and the last update for a name wins. Only the {@link NodeRoster}
+ * is persisted and exchanged between boards. A new board gets the latest state from the senders. An update of a new
+ * kind is repeated to it only if its sender, usually {@link BoardBroadcaster}, keeps that update.
  */
 public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     /** The receptionist key of all boards. */
