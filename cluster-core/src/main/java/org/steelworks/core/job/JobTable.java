@@ -487,7 +487,9 @@ public final class JobTable {
     }
 
     void overtake(JobEvent.Overtook event) {
-        overtakers.add(new JobId(event.job()));
+        if (jobOf(event) != null) {
+            overtakers.add(new JobId(event.job()));
+        }
         changeJob(event, job -> job.aheadOf(event.others().stream().map(JobId::new)));
     }
 

@@ -213,6 +213,14 @@ class JobTableTest {
         assertThat(table.all()).extracting(Job::state).containsExactly(JobState.STARTING);
     }
 
+    /** A journal with a gap may lack the overtaker's submission. */
+    @Test
+    void shouldStartAJobThatAnUnknownJobHasOvertaken() {
+        apply(new JobEvent.Overtook(FENCE, 6, "sft-0002", List.of(ID)), new JobEvent.Launched(FENCE, 7, ID, 1, 2));
+
+        assertThat(table.all()).extracting(Job::state).containsExactly(JobState.STARTING);
+    }
+
     // ---- usage
 
     @Test
