@@ -50,8 +50,11 @@ public record MemoryPlan(
      * fits the next one.
      */
     static final double FRAGMENTATION = 0.5;
-    /** The fraction of buckets that a snapshot may copy. It matches {@code RunDevice}. */
-    private static final double SNAPSHOT_POOL_FRACTION = 0.05;
+    /**
+     * The maximum size of a checkpoint snapshot's copy-on-write pool, as a fraction of the training state. When it is
+     * full, optimizer updates wait for the checkpoint write.
+     */
+    public static final double SNAPSHOT_POOL_FRACTION = 0.05;
 
     private static final int FP32 = 4;
 

@@ -1,5 +1,6 @@
 package org.steelworks.gpu.train;
 
+import org.steelworks.gpu.plan.MemoryPlan;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -79,12 +80,6 @@ import org.steelworks.gpu.tensor.Placement;
  * <p>Call every method on the device thread, except the accessors and those that say otherwise.
  */
 public final class RunDevice implements AutoCloseable {
-    /**
-     * The maximum size of a checkpoint snapshot's copy-on-write pool, as a fraction of the training state. When it is
-     * full, optimizer updates wait for the checkpoint write.
-     */
-    private static final double SNAPSHOT_POOL_FRACTION = 0.05;
-
     private final RunSetup setup;
     private final RunKernels kernels;
     private final KernelLibrary compute;
@@ -196,7 +191,7 @@ public final class RunDevice implements AutoCloseable {
         DType reduceDtype = train.reduceDtype().dtype();
         this.roots = new RootMemory(buckets, reduceDtype, pinnedMemory.pinning(gradients));
         this.reduced = new ReducedMemory(buckets, roots, gradients);
-        this.pins = new SnapshotPins(memory, SNAPSHOT_POOL_FRACTION);
+        this.pins = new SnapshotPins(memory, MemoryPlan.SNAPSHOT_POOL_FRACTION);
         this.decoder = new SteelDecoder(compute, table, train.precision(), setup.arithmetic(), setup.sequenceLength());
         this.weights = decoder.bindWithoutLoading(memory.computeWeights());
         this.rewardFunction = Optional.ofNullable(rewardFunction);
