@@ -30,7 +30,8 @@ final class InputWait {
 
     private final long pid;
     private final String inputPipe;
-    private final String outputPipe;
+    /** Read again until it is a pipe, because a launcher script may redirect its own output for one command. */
+    private String outputPipe;
 
     /** The processes from before the first line. A later one may be the code under test. */
     private Set<Long> launched = Set.of();
@@ -63,6 +64,9 @@ final class InputWait {
     private State observe(boolean isLaunching) {
         if (!inputPipe.startsWith("pipe:")) {
             return State.UNKNOWN;
+        }
+        if (!outputPipe.startsWith("pipe:")) {
+            outputPipe = ProgramThread.target(pid, 1);
         }
         if (reader != null && ProgramThread.at(reader, inputPipe).activity() == Activity.READS_INPUT) {
             return State.WAITING;
