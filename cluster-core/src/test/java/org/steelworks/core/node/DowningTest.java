@@ -24,6 +24,7 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.remote.RemoteActorRefProvider;
 import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
@@ -166,7 +167,9 @@ class DowningTest {
         awaitMembers(member, 1);
     }
 
+    /** The short form is {@code DowningRuleTest}. */
     @Test
+    @Tag("long")
     void brokenLinksDownTheWorkerAndTheYoungerControlNode() {
         ActorSystem first = join("control", 3);
         ActorSystem second = join("control", 3);

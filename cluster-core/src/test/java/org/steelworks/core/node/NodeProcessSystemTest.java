@@ -20,11 +20,17 @@ import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 
-/** Tests cluster membership while one node process is killed, restarted and stopped. Two other nodes keep running. */
+/**
+ * Tests cluster membership while one node process is killed, restarted and stopped. Two other nodes keep running.
+ *
+ * <p>The short form is {@code NodeTest}.
+ */
+@Tag("long")
 @Faults({31, 32})
 class NodeProcessSystemTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);

@@ -17,6 +17,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -374,7 +375,9 @@ class FeedAgentTest {
         assertThat(failures).singleElement().asString().contains("machine-2").contains("has no udp address");
     }
 
+    /** Waits for Aeron's driver timeout. */
     @Test
+    @Tag("long")
     void shouldReportDriverLossToCurrentAndFutureRuns() throws IOException {
         start(FeedLimits.STANDARD);
         RunShards shards = shards(RUN, PLAN, BLOCK_LENGTH, 8);

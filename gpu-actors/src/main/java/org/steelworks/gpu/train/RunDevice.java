@@ -1,6 +1,5 @@
 package org.steelworks.gpu.train;
 
-import org.steelworks.gpu.plan.MemoryPlan;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -48,6 +47,7 @@ import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.optim.WeightDowncast;
 import org.steelworks.gpu.plan.DevicePlan;
 import org.steelworks.gpu.plan.GpuBudget;
+import org.steelworks.gpu.plan.MemoryPlan;
 import org.steelworks.gpu.plan.TrainingFit;
 import org.steelworks.gpu.reduce.BucketReducer;
 import org.steelworks.gpu.reduce.ReducedGradient;

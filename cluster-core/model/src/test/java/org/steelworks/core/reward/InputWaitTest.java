@@ -16,15 +16,18 @@ class InputWaitTest {
     @Test
     void shouldSeeTheReadOfAScriptWhoseOutputWasRedirectedAtFirst(@TempDir Path folder) throws Exception {
         String script = "sleep 100 >/dev/null & until [ -e go ]; do sleep 0.02; done >log; read line";
-        Process program =
-                new ProcessBuilder("sh", "-c", script).directory(folder.toFile()).start();
+        Process program = new ProcessBuilder("sh", "-c", script)
+                .directory(folder.toFile())
+                .start();
         try {
-            assertThat(eventually(() -> ProgramThread.target(program.pid(), 1).endsWith("log"))).isTrue();
+            assertThat(eventually(() -> ProgramThread.target(program.pid(), 1).endsWith("log")))
+                    .isTrue();
             InputWait wait = new InputWait(program.pid());
 
             Files.createFile(folder.resolve("go"));
 
-            assertThat(eventually(() -> wait.stateBeforeFirstLine() == InputWait.State.WAITING)).isTrue();
+            assertThat(eventually(() -> wait.stateBeforeFirstLine() == InputWait.State.WAITING))
+                    .isTrue();
         } finally {
             program.descendants().forEach(ProcessHandle::destroyForcibly);
             program.destroyForcibly();

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,7 +80,9 @@ class EnvironmentSystemTest {
                         .formatted(EPISODES, environment.url(), STEPS, PROMPTS));
     }
 
+    /** The short form is {@code ReplySimulationTest}. */
     @Test
+    @Tag("long")
     void shouldEndWithOneHashForOneWorkerAndForThreeWithKillsAndDelayedReplies() throws Exception {
         try (LoopbackEnvironment environment = LoopbackEnvironment.textGame()) {
             Path recipe = recipe(environment);
@@ -119,7 +122,9 @@ class EnvironmentSystemTest {
         }
     }
 
+    /** {@code FinetuneEpisodesSystemTest} has the short form of a resume at another address. */
     @Test
+    @Tag("long")
     void shouldRepeatARunWithARandomEnvironmentWithoutContactingIt() throws Exception {
         try (LoopbackEnvironment first = randomGame();
                 LoopbackEnvironment moved = randomGame()) {
@@ -155,7 +160,9 @@ class EnvironmentSystemTest {
         }
     }
 
+    /** The short form is {@code OpenEnvFaultsTest}. */
     @Test
+    @Tag("long")
     void shouldFailWithTheLastStepSavedIfTheEnvironmentStaysDown() throws Exception {
         try (LoopbackEnvironment environment = LoopbackEnvironment.textGame()) {
             TrainedRun run = new TrainedRun(folder.resolve("run"));

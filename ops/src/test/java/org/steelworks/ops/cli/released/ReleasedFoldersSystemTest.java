@@ -44,7 +44,7 @@ class ReleasedFoldersSystemTest {
         folders.close();
     }
 
-    /** The short form is {@code ReleasedClusterSystemTest}. */
+    /** The short form is {@code ReleasedTuningSystemTest}. */
     @Test
     @Tag("long")
     void shouldResumeTheJobsOfACluster() throws Exception {

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,7 +25,12 @@ import org.steelworks.ops.run.replay.RecordedRun;
 import org.steelworks.ops.run.replay.Replay;
 import org.steelworks.ops.testkit.TinyModel;
 
-/** Tests that everything a resume accepts leaves a run's bits as they are. GRPO's validation samples answers too. */
+/**
+ * Tests that everything a resume accepts leaves a run's bits as they are. GRPO's validation samples answers too.
+ *
+ * <p>The short form is {@code TrainSystemTest}.
+ */
+@Tag("long")
 @Timeout(600)
 class ChangedResumeSystemTest {
     private static final int STEPS = 3;

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,6 +69,7 @@ class ValidationSystemTest {
 
     /** Both runs score the same 6 of 11 rows, and the second has a worker without a batch. */
     @Test
+    @Tag("long")
     void sftValidationLossIsIndependentOfTheMicroBatch() throws IOException {
         TinyModel.write(folder.resolve("model"));
         for (String name : List.of("train", "held")) {

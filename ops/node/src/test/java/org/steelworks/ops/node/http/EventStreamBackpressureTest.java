@@ -21,6 +21,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.reason.Reason;
@@ -34,6 +35,7 @@ import org.steelworks.ops.node.status.StatusBoard;
  * coalesced must be disconnected, all other clients must receive the last change, and the server must stay responsive.
  * {@code -Dsteel.viewers=N} opens N connections.
  */
+@Tag("long")
 @InterruptAfter(300)
 @Faults(67)
 class EventStreamBackpressureTest {

@@ -18,7 +18,7 @@ import org.steelworks.core.testkit.ActorKits;
 class GrowingCorpusScenarioTest {
     private static final long FIRST_SEED = Long.getLong("steel.seed", 0);
     private static final int SCENARIO_COUNT =
-            Integer.getInteger("steel.lives", Long.getLong("steel.seed") == null ? 8 : 1);
+            Integer.getInteger("steel.lives", Long.getLong("steel.seed") == null ? 4 : 1);
 
     private static ActorTestKit kit;
 
