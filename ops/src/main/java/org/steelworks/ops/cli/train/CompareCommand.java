@@ -243,12 +243,18 @@ public final class CompareCommand implements Callable<Integer> {
                                 .collect(Collectors.joining())));
         out.println();
         for (int i = 1; i <= comparison.ledgers().size(); i++) {
-            RunComparison.LedgerComparison ledger = comparison.ledgers().get(i - 1);
-            out.println("The ledgers of A and " + TextChart.letter(i)
-                    + (ledger.diverged()
-                            ? " first differ at step " + (ledger.lastCommonStep() + 1) + "."
-                            : " are equal in all " + ledger.lastCommonStep() + " steps that both have."));
+            out.println("The ledgers of A and " + TextChart.letter(i) + " "
+                    + describe(comparison.ledgers().get(i - 1)));
         }
         out.println();
+    }
+
+    private static String describe(RunComparison.LedgerComparison ledgers) {
+        if (ledgers.diverged()) {
+            return "first differ at step " + (ledgers.lastCommonStep() + 1) + ".";
+        }
+        return ledgers.lastCommonStep() == 0
+                ? "cannot be compared, because at least one of them has no steps."
+                : "are equal in all " + ledgers.lastCommonStep() + " steps that both have.";
     }
 }

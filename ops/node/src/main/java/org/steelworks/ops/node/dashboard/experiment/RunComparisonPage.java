@@ -61,8 +61,11 @@ public record RunComparisonPage(Html html, Words words, List<JobView> jobs) {
 
     private String note(RunComparison.LedgerComparison ledgers) {
         String first = jobs.get(0).id().value();
-        return ledgers.diverged()
-                ? words.translate("runs.parted", first, Words.count(ledgers.lastCommonStep() + 1))
+        if (ledgers.diverged()) {
+            return words.translate("runs.parted", first, Words.count(ledgers.lastCommonStep() + 1));
+        }
+        return ledgers.lastCommonStep() == 0
+                ? words.translate("runs.no_steps", first)
                 : words.translate("runs.equal", first, Words.count(ledgers.lastCommonStep()));
     }
 
