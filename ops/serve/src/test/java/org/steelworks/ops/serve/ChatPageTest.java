@@ -54,6 +54,7 @@ class ChatPageTest {
 
     @AfterEach
     void closePage() {
+        awaitEndOfAnswer();
         assertThat(visit.accessibilityViolations()).isEmpty();
         visit.closeAndVerify(server.url());
         server.close();
@@ -75,6 +76,11 @@ class ChatPageTest {
         return page.locator(".turn.assistant .text").last();
     }
 
+    /** An answer's whole text is visible before its stream ends. Only then does the page store it and redraw. */
+    private void awaitEndOfAnswer() {
+        assertThat(page.locator("#send.stop")).hasCount(0);
+    }
+
     private Locator actionButton(String action) {
         return page.locator("[data-do=" + action + "]").last();
     }
@@ -89,6 +95,7 @@ class ChatPageTest {
     }
 
     private List<String> exported(String button) throws IOException {
+        awaitEndOfAnswer();
         Download file = page.waitForDownload(() -> page.click(button));
         return Files.readAllLines(file.path());
     }
@@ -101,7 +108,8 @@ class ChatPageTest {
     void shouldStreamAResponseAndStopOnEscape() throws Exception {
         open("en-GB", 1280);
         server.hold();
-        server.answer("Iron ", "and ", "carbon ", "make ", "steel.", " More.", " And more.");
+        // The last chunk is never released, so the stream stays open until the browser has closed its connection.
+        server.answer("Iron ", "and ", "carbon ", "make ", "steel.", " More.", " And more.", " Never.");
 
         ask("What is steel?");
         server.release(2);

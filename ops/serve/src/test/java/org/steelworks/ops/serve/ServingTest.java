@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -54,6 +55,8 @@ class ServingTest {
 
     @BeforeAll
     void start(@TempDir Path folder) throws IOException {
+        // The server's threads append while a test reads.
+        log.list = new CopyOnWriteArrayList<>();
         log.start();
         root.addAppender(log);
         Path model = TinyModel.write(folder.resolve("tiny"));
@@ -283,6 +286,7 @@ class ServingTest {
     @Test
     void shouldCancelGenerationWhenTheClientDisconnects() throws Exception {
         for (String stream : List.of("true", "false")) {
+            awaitMetric("steel_serve_open", 0);
             double before = metric("steel_serve_tokens_total{kind=\"answer\"}");
             try (Socket socket =
                     new Socket("127.0.0.1", URI.create(serving.url()).getPort())) {
@@ -293,20 +297,31 @@ class ServingTest {
                 out.write(("POST /v1/completions HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer " + API_KEY
                                 + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body)
                         .getBytes(StandardCharsets.US_ASCII));
-                await().atMost(Duration.ofSeconds(20)).until(() -> metric("steel_serve_open") == 1);
+                if (stream.equals("true")) {
+                    assertThat(socket.getInputStream().readNBytes(12))
+                            .asString()
+                            .isEqualTo("HTTP/1.1 200");
+                }
+                awaitMetric("steel_serve_open", 1);
             }
-            await().atMost(Duration.ofSeconds(20)).until(() -> metric("steel_serve_open") == 0);
+            awaitMetric("steel_serve_open", 0);
             assertThat(metric("steel_serve_tokens_total{kind=\"answer\"}") - before)
                     .isLessThan(12 * 200);
         }
         // Only the non-streaming request counts as 499, because the stream's headers were already sent.
-        assertThat(metric("steel_serve_requests_total{route=\"/v1/completions\",status=\"499\"}"))
-                .isOne();
+        awaitMetric("steel_serve_requests_total{route=\"/v1/completions\",status=\"499\"}", 1);
         assertThat(metric("steel_serve_requests_total{route=\"/v1/completions\",status=\"503\"}"))
                 .isZero();
         assertThat(log.list)
                 .filteredOn(event -> event.getLoggerName().equals(SseResponseWriter.class.getName()))
                 .isEmpty();
+    }
+
+    private void awaitMetric(String name, double expected) {
+        await().pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(10))
+                .atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThat(metric(name)).as(name).isEqualTo(expected));
     }
 
     private double metric(String name) throws IOException, InterruptedException {

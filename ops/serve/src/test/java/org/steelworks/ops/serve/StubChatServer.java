@@ -19,6 +19,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A stub server for the chat page. It uses the content security policy of {@code steel serve} and replays queued
@@ -161,7 +162,7 @@ final class StubChatServer implements AutoCloseable {
                                 "null"));
             }
             for (String text : texts) {
-                chunkPermits.acquire();
+                awaitPermit(out);
                 String quoted = json.writeValueAsString(text);
                 sendEvent(
                         out, choice(isChat ? "\"delta\":{\"content\":" + quoted + "}" : "\"text\":" + quoted, "null"));
@@ -180,6 +181,14 @@ final class StubChatServer implements AutoCloseable {
             disconnected.countDown();
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Sends comments while it waits, because only a failing write reveals that the client has disconnected. */
+    private void awaitPermit(OutputStream out) throws IOException, InterruptedException {
+        while (!chunkPermits.tryAcquire(100, TimeUnit.MILLISECONDS)) {
+            out.write(": waiting\n\n".getBytes(StandardCharsets.UTF_8));
+            out.flush();
         }
     }
 

@@ -124,7 +124,7 @@ class ChartsBrowserTest {
 
     @AfterEach
     void closePage() {
-        visit.ignoreErrors("willReadFrequently");
+        visit.allowErrors("willReadFrequently");
         visit.closeAndVerify(server.url());
     }
 
@@ -161,8 +161,7 @@ class ChartsBrowserTest {
     private void checkBothWidths(String name) {
         for (int width : List.of(1440, 390)) {
             page.setViewportSize(width, 900);
-            await().pollInSameThread()
-                    .untilAsserted(() -> Assertions.assertThat(visit.cutOff()).isEmpty());
+            visit.assertNothingCutOff();
             page.evaluate("scrollTo(0, 0)");
             page.screenshot(new Page.ScreenshotOptions()
                     .setPath(Path.of("target/pictures", name + "-" + width + ".png"))
@@ -186,6 +185,7 @@ class ChartsBrowserTest {
         page.fill("[name=from]", "10000");
         page.fill("[name=to]", "10002");
         page.keyboard().press("Enter");
+        assertThat(page).hasURL(Pattern.compile("[?&]to=10002(&|$)"));
         page.reload();
         assertThat(readoutAt("loss", 0.5)).hasText("Step 10\u202f001: 50");
 
@@ -338,6 +338,8 @@ class ChartsBrowserTest {
 
     @Test
     void shouldOpenASharedViewAfterSigningIn() {
+        // An open page reloads itself when its cookie is gone, which would abort the next navigation.
+        page.navigate("about:blank");
         page.context().clearCookies();
         page.navigate(server.url() + "/ui/runs/" + run.job() + "?log=1&to=50");
 

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarFile;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -63,8 +64,17 @@ import org.steelworks.ops.testkit.TinyModel;
 @Tag("needs-chromium")
 class DashboardBrowserTest {
     private static final Path SCREENSHOTS = Path.of("target", "pictures");
-    /** The maximum delay before a lost worker appears on the page. */
-    private static final double MAX_UPDATE_LATENCY_MS = 2_000;
+    /** The longest interval that may delay the news of a lost worker. {@link DashboardTimings} checks the real time. */
+    private static final int MAX_INTERVAL_MS = 1_000;
+
+    private static final String WITHOUT_SLOW_TIMERS =
+            """
+            for (const name of ['setInterval', 'setTimeout']) {
+              const start = window[name];
+              window[name] = (action, ms, ...rest) => (ms > %d ? 0 : start(action, ms, ...rest));
+            }
+            """
+                    .formatted(MAX_INTERVAL_MS);
 
     private Path folder;
     private TestBrowser browser;
@@ -80,6 +90,7 @@ class DashboardBrowserTest {
         server = new RunningServer(folder);
         run = startRun();
         populateBoard();
+        server.awaitOnBoard(run.job(), job -> job.step() == 120);
     }
 
     @AfterAll
@@ -132,7 +143,9 @@ class DashboardBrowserTest {
                         server.system().scheduler())
                 .toCompletableFuture()
                 .get(20, TimeUnit.SECONDS);
-        return ((JobAnswer.Accepted) answer).job();
+        JobView job = ((JobAnswer.Accepted) answer).job();
+        server.awaitOnBoard(job.id());
+        return job;
     }
 
     private static void appendMetrics(RunRequest target, int step) throws IOException {
@@ -224,8 +237,9 @@ class DashboardBrowserTest {
     void shouldDownloadTheModelWithItsButton() throws IOException {
         TinyModel.writeRun(run.dir(), 120);
         signIn("/ui/runs/" + run.job());
-        Download download =
-                page.waitForDownload(() -> page.getByText("Download model").click());
+        Download download = page.waitForDownload(
+                new Page.WaitForDownloadOptions().setTimeout(120_000),
+                () -> page.getByText("Download model").click());
         Assertions.assertThat(download.suggestedFilename()).isEqualTo(run.job() + ".tar");
         try (TarFile archive = new TarFile(download.path())) {
             Assertions.assertThat(archive.getEntries())
@@ -233,7 +247,7 @@ class DashboardBrowserTest {
                     .contains(run.job() + "/model.safetensors", run.job() + "/config.json");
         }
         // While a slow export runs, the browser shows a JSON answer, which cannot name an icon.
-        visit.ignoreErrors("/favicon.ico");
+        visit.allowErrors("/favicon.ico");
     }
 
     private void signIn(String path) {
@@ -248,11 +262,6 @@ class DashboardBrowserTest {
         return page.locator("#workers tr[data-row='" + id + "']");
     }
 
-    private void assertFitsAPhone() {
-        await().pollInSameThread()
-                .untilAsserted(() -> Assertions.assertThat(visit.cutOff()).isEmpty());
-    }
-
     private void screenshot(String name) {
         page.screenshot(new Page.ScreenshotOptions()
                 .setPath(SCREENSHOTS.resolve(name + ".png"))
@@ -260,24 +269,25 @@ class DashboardBrowserTest {
     }
 
     @Test
-    void shouldShowAKilledWorkerWithinTwoSeconds() {
-        signIn("/");
+    void shouldShowAKilledWorkerWithoutWaitingForASlowTimer() {
+        page.addInitScript(WITHOUT_SLOW_TIMERS);
+        String stream = page.waitForRequest(Pattern.compile("/api/v1/events\\?every="), () -> signIn("/"))
+                .url();
+        Assertions.assertThat(Integer.parseInt(stream.substring(stream.indexOf('=') + 1)))
+                .isLessThanOrEqualTo(MAX_INTERVAL_MS);
         assertThat(workerRow("node-1/w1")).containsText("Running");
         screenshot("overview");
 
         server.board.tell(
                 new StatusBoard.WorkerChanged(worker(1, WorkerView.State.LOST, "process 4243 was killed (signal 9)")));
 
-        assertThat(workerRow("node-1/w1"))
-                .containsText(
-                        "Restarting", new LocatorAssertions.ContainsTextOptions().setTimeout(MAX_UPDATE_LATENCY_MS));
+        assertThat(workerRow("node-1/w1")).containsText("Restarting");
         assertThat(workerRow("node-1/w1")).containsText("signal 9");
         assertThat(page.locator("#tiles")).not().containsText("lost");
         screenshot("overview-lost");
 
         server.board.tell(new StatusBoard.WorkerChanged(worker(1, WorkerView.State.RUNNING, null)));
-        assertThat(workerRow("node-1/w1"))
-                .containsText("Running", new LocatorAssertions.ContainsTextOptions().setTimeout(MAX_UPDATE_LATENCY_MS));
+        assertThat(workerRow("node-1/w1")).containsText("Running");
     }
 
     private void reportActor(
@@ -310,8 +320,7 @@ class DashboardBrowserTest {
         signIn("/ui/cluster");
         Locator feed = branch("node-3/user/host/feed");
         assertThat(branch("node-2")).containsText("No answer");
-        assertThat(page.locator("#control"))
-                .containsText("runs the job scheduler", new LocatorAssertions.ContainsTextOptions().setTimeout(20_000));
+        assertThat(page.locator("#control")).containsText("runs the job scheduler");
         assertThat(branch("node-3")).containsText(run.job().value());
         assertThat(feed).hasCount(0);
 
@@ -338,7 +347,7 @@ class DashboardBrowserTest {
                         page.request().get(server.url() + "/api/v1/actors/tree").text())
                 .contains("\"condition\":\"restarting\"", "<b>no shard</b>");
         page.setViewportSize(390, 844);
-        assertFitsAPhone();
+        visit.assertNothingCutOff();
         screenshot("cluster-phone");
     }
 
@@ -383,7 +392,7 @@ class DashboardBrowserTest {
         screenshot("run");
         assertThat(page.locator("#timeline li").nth(2)).isVisible();
         page.setViewportSize(390, 844);
-        assertFitsAPhone();
+        visit.assertNothingCutOff();
         page.setViewportSize(1280, 900);
 
         appendMetrics(run, 121);
@@ -447,7 +456,7 @@ class DashboardBrowserTest {
         assertThat(reason).containsText("given up after 5 starts");
         org.assertj.core.api.Assertions.assertThat(reason.boundingBox().y)
                 .isLessThan(workerRow("node-2/w0").locator("td.n").last().boundingBox().y);
-        assertFitsAPhone();
+        visit.assertNothingCutOff();
         screenshot("attention-phone");
         page.locator("a.tongue").click();
         assertThat(page.locator("#attention .alarm").first()).containsText("节点 node-1 的磁盘已满");
@@ -475,7 +484,10 @@ class DashboardBrowserTest {
                 .until(() -> server.job(queuedJob.id()).priority() == -7);
 
         page.locator("button[data-call$='/stop']").click();
-        page.locator("button[data-method=DELETE]").click();
+        // Leaving the page would abort the request.
+        page.waitForResponse(
+                response -> response.request().method().equals("DELETE"),
+                () -> page.locator("button[data-method=DELETE]").click());
         page.navigate(server.url() + "/");
         assertThat(page.locator("#jobs")).not().containsText(queuedJob.id().value());
 

@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.dashboard;
 
+import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.WaitUntilState;
 import java.nio.file.Path;
@@ -19,6 +20,8 @@ import org.steelworks.core.job.RunRequest;
 import org.steelworks.ops.browser.BrowserSession;
 import org.steelworks.ops.browser.TestBrowser;
 import org.steelworks.ops.node.http.RunningServer;
+import org.steelworks.ops.node.status.StatusBoard;
+import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.run.curves.SampleSteps;
 
 /**
@@ -29,6 +32,7 @@ import org.steelworks.ops.run.curves.SampleSteps;
 @Timeout(900)
 class DashboardTimings {
     private static final int ROUNDS = 11;
+    private static final double MAX_UPDATE_LATENCY_MS = 2_000;
 
     /** Resolves with the time since the navigation began, once an element has been painted. */
     private static final String PAINTED =
@@ -111,6 +115,30 @@ class DashboardTimings {
                     }
                 }
             }
+            visit.closeAndVerify(server.url());
+        }
+    }
+
+    /** Fails if a change of a worker's state takes more than two seconds to appear. */
+    @Test
+    void measureWorkerUpdates() throws Exception {
+        try (TestBrowser browser = new TestBrowser();
+                RunningServer server = new RunningServer(folder)) {
+            BrowserSession visit = browser.newSession("en-GB", 1440, 900);
+            visit.signIn(server.url(), server.admin);
+            visit.page().waitForSelector("#link.on");
+            print("change of a worker", i -> {
+                WorkerView.State state = i % 2 == 0 ? WorkerView.State.LOST : WorkerView.State.IDLE;
+                long beganNs = System.nanoTime();
+                server.board.tell(new StatusBoard.WorkerChanged(
+                        new WorkerView("node-1/w0", "node-1", 1, "cpu:0", null, state, 0, 0, 0, null, 1, 0, null)));
+                visit.page()
+                        .locator("#workers tr[data-row]")
+                        .getByText(i % 2 == 0 ? "Restarting" : "Idle")
+                        .first()
+                        .waitFor(new Locator.WaitForOptions().setTimeout(MAX_UPDATE_LATENCY_MS));
+                return (System.nanoTime() - beganNs) / 1e6;
+            });
             visit.closeAndVerify(server.url());
         }
     }

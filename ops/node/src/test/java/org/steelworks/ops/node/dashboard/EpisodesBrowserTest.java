@@ -65,6 +65,7 @@ class EpisodesBrowserTest {
             server.scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 1)));
             RunRequest run = server.start("rooms", null);
             Files.writeString(run.dir().resolve("completions-1.jsonl"), episodes());
+            server.awaitOnBoard(run.job());
             BrowserSession visit = browser.newAccessibilitySession("en-GB", 1280, 900);
             Page page = visit.page();
             visit.signIn(server.url(), server.admin);

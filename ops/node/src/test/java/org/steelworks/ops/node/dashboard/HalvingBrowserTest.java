@@ -12,7 +12,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.device.DeviceKind;
+import org.steelworks.core.halving.HalvingRule;
 import org.steelworks.core.halving.SweepPoint;
+import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.job.LeadingMetric;
@@ -34,9 +36,11 @@ class HalvingBrowserTest {
         try (TestBrowser browser = new TestBrowser();
                 RunningServer server = new RunningServer(folder)) {
             server.scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 1)));
-            String dropped = reachRound(server, 0, 3.5);
-            reachRound(server, 1, 2.5);
+            JobId dropped = reachRound(server, 0, 3.5);
+            JobId kept = reachRound(server, 1, 2.5);
             server.nextRun();
+            server.awaitOnBoard(dropped, job -> HalvingRule.droppedIn(job.cause()) != null);
+            server.awaitOnBoard(kept);
 
             for (String language : new String[] {"en-GB", "zh-CN"}) {
                 boolean english = language.startsWith("en");
@@ -54,7 +58,7 @@ class HalvingBrowserTest {
         }
     }
 
-    private String reachRound(RunningServer server, int index, double loss) throws Exception {
+    private JobId reachRound(RunningServer server, int index, double loss) throws Exception {
         String recipe =
                 RunningServer.RECIPE.replace("sequence_length:", "validation: [{path: held-out}], sequence_length:");
         server.scheduler.tell(new JobScheduler.Submit(
@@ -77,7 +81,7 @@ class HalvingBrowserTest {
                 .tell(new RunUpdate.Measured(
                         new JobView.Results(loss, null, new LeadingMetric("validation_loss", loss))));
         run.replyTo().tell(new RunUpdate.Stopped(30, OptionalDouble.of(loss)));
-        return run.job().value();
+        return run.job();
     }
 
     private static void requireFits(BrowserSession visit, String picture) {

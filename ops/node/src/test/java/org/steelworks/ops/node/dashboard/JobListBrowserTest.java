@@ -2,11 +2,9 @@ package org.steelworks.ops.node.dashboard;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.microsoft.playwright.Page;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -67,7 +65,7 @@ class JobListBrowserTest {
 
                 page.click(".sorting a[href*='sort=metric']");
                 assertThat(page.locator(NAMES)).hasText(new String[] {"<b>low", "run middle", "run high"});
-                inspect(viewer, "sorted-" + language);
+                inspect(viewer);
                 assertThat(viewer.accessibilityViolations()).isEmpty();
 
                 page.click(".sorting a[aria-current]");
@@ -77,9 +75,9 @@ class JobListBrowserTest {
                 assertThat(page.locator(NAMES)).hasText(new String[] {"run high", "run middle"});
 
                 page.navigate(server.url() + "/ui/cluster");
-                inspect(viewer, "viewer-cluster-" + language);
+                inspect(viewer);
                 page.navigate(server.url() + "/ui/runs/" + job);
-                inspect(viewer, "viewer-run-" + language);
+                inspect(viewer);
                 viewer.closeAndVerify(server.url());
             }
         }
@@ -93,12 +91,10 @@ class JobListBrowserTest {
     }
 
     /** Leaves the page narrow. */
-    private static void inspect(BrowserSession session, String name) {
+    private static void inspect(BrowserSession session) {
         for (int width : new int[] {1280, 390}) {
             session.page().setViewportSize(width, 900);
-            await().pollInSameThread()
-                    .atMost(Duration.ofMinutes(1))
-                    .untilAsserted(() -> assertThat(session.cutOff()).as(name).isEmpty());
+            session.assertNothingCutOff();
         }
         assertThat(session.page().locator("button[data-call]")).hasCount(0);
     }

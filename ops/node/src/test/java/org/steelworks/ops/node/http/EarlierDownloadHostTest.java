@@ -2,8 +2,10 @@ package org.steelworks.ops.node.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -46,12 +48,18 @@ class EarlierDownloadHostTest {
                 server.tokens.byToken(server.admin).orElseThrow(),
                 "request",
                 new byte[0]);
-        return route.endpoints()
-                .get(0)
-                .handler()
-                .handle(call)
-                .toCompletableFuture()
-                .join();
+        // The route answers 202 if the first block takes long.
+        return await().pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .atMost(Duration.ofMinutes(1))
+                .until(
+                        () -> route.endpoints()
+                                .get(0)
+                                .handler()
+                                .handle(call)
+                                .toCompletableFuture()
+                                .join(),
+                        response -> response.status().intValue() != 202);
     }
 
     @Test

@@ -75,6 +75,9 @@ public final class RunningServer implements AutoCloseable {
 
     private static final ModelSpec MODEL = TestModels.small().build();
 
+    /** Some requests start a child JVM, which takes long on a busy machine. */
+    private static final Duration DEADLINE = Duration.ofMinutes(1);
+
     private final ActorTestKit kit;
     private final HttpServer server;
     private final OpenApiResponseChecker responses = new OpenApiResponseChecker();
@@ -207,6 +210,20 @@ public final class RunningServer implements AutoCloseable {
         return ((JobAnswer.Found) answer).job();
     }
 
+    /** Waits until the status board, and so the pages, know a job. The scheduler tells the board twice a second. */
+    public void awaitOnBoard(JobId job) {
+        awaitOnBoard(job, view -> true);
+    }
+
+    /** Waits until the status board's view of a job satisfies the condition. */
+    public void awaitOnBoard(JobId job, Predicate<JobView> condition) {
+        await().pollDelay(Duration.ZERO)
+                .atMost(DEADLINE)
+                .until(() ->
+                        StatusBoard.source(board, kit.system()).snapshot().toCompletableFuture().join().jobs().stream()
+                                .anyMatch(view -> view.id().equals(job) && condition.test(view)));
+    }
+
     /** Submits {@link #RECIPE} for one worker, and returns its simulated run, whose folder exists. */
     public RunRequest start(String name, String group) throws Exception {
         return start(name, group, RECIPE);
@@ -247,7 +264,7 @@ public final class RunningServer implements AutoCloseable {
     }
 
     HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create(url() + path)).timeout(Duration.ofSeconds(20));
+        return HttpRequest.newBuilder(URI.create(url() + path)).timeout(DEADLINE);
     }
 
     public HttpResponse<String> get(String path) throws IOException, InterruptedException {

@@ -69,7 +69,9 @@ class ComparisonPageTest {
                         server.system().scheduler())
                 .toCompletableFuture()
                 .get(20, TimeUnit.SECONDS);
-        return ((JobAnswer.Accepted) answer).job();
+        JobView job = ((JobAnswer.Accepted) answer).job();
+        server.awaitOnBoard(job.id());
+        return job;
     }
 
     @AfterAll
@@ -104,6 +106,7 @@ class ComparisonPageTest {
         page.keyboard().press("Enter");
 
         assertThat(page.locator("h1")).hasText("Two evaluations compared");
+        page.waitForLoadState();
         assertThat(page.locator("#compared tr[data-row=exam]")).containsText("in another way: num_fewshot 0 / 5");
         // Both models are correct on 2 questions, only the first on 31, only the second on 1, and neither on 1.
         assertThat(page.locator("#compared tr[data-row=exam] td.n").allInnerTexts())
@@ -132,6 +135,7 @@ class ComparisonPageTest {
 
         assertThat(page.locator("h1")).hasText("两次评测对比");
         assertThat(page.locator(".pages")).containsText("35 题");
+        page.waitForLoadState();
         assertThat(((Number) page.evaluate("document.documentElement.scrollWidth")).intValue())
                 .isLessThanOrEqualTo(390);
         assertThat(visit.accessibilityViolations()).isEmpty();
