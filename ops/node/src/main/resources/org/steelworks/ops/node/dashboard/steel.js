@@ -140,6 +140,7 @@
       }
       if (answer.ok) {
         heardAt = Date.now();
+        if (stream.readyState === EventSource.OPEN) link(true);
         const next = new DOMParser().parseFromString(await answer.text(), 'text/html').getElementById('main');
         if (search !== location.search) {
           wanted = true;

@@ -515,6 +515,22 @@ class DashboardBrowserTest {
     }
 
     @Test
+    void shouldBeLiveAgainAfterAFailedRefresh() {
+        signIn("/");
+        assertThat(page.locator("#link.on")).hasCount(1);
+
+        page.route(server.url() + "/", route -> route.abort());
+        server.board.tell(new StatusBoard.WorkerChanged(worker(2, WorkerView.State.STARTING, null)));
+        assertThat(page.locator("#link.on")).hasCount(0);
+        page.unroute(server.url() + "/");
+        server.board.tell(new StatusBoard.WorkerChanged(worker(2, WorkerView.State.RUNNING, null)));
+
+        assertThat(page.locator("#link.on")).hasCount(1);
+        assertThat(page.locator("#stale")).isHidden();
+        visit.ignoreErrors("ERR_FAILED");
+    }
+
+    @Test
     void shouldSwitchToChineseAndStaySignedIn() {
         signIn("/");
         page.locator("a.tongue").click();
