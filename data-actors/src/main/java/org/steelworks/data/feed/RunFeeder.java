@@ -32,8 +32,9 @@ import org.steelworks.data.shard.ShardListing;
  * an unnecessary failover is harmless. This actor owns one {@link RemoteFeed} for each node, and the run's current
  * request. It passes the nodes' replies to {@link FeedFailover}, {@link ChecksumRechecks} and {@link ShardAdditions}.
  *
- * <p>The owner receives {@link Ready} once. Only {@link Waiting} and {@link Failed} can precede it. After {@link FailedOver},
- * the next generation must use the new source. {@link Failed} and {@link Damaged} are final.
+ * <p>The owner receives {@link Ready} once. Only {@link Waiting}, {@link Failed} and {@link Damaged} can precede it.
+ * After {@link FailedOver}, the next generation must use the new source.
+ * {@link Failed} and {@link Damaged} are final.
  */
 public final class RunFeeder extends AbstractBehavior<RunFeeder.Command> {
     private static final Duration TICK = Duration.ofSeconds(1);
