@@ -206,7 +206,8 @@ public sealed interface JobEvent {
     }
 
     /**
-     * The run reported its first stable step.
+     * The run reported its first stable step or its first progress. Also written with the step at which a shutdown
+     * has suspended the run.
      *
      * @param steps the total steps if the run computed them, as preprocessing does after planning, or 0 to keep the
      *     submitted value
@@ -280,7 +281,10 @@ public sealed interface JobEvent {
         }
     }
 
-    /** The job's node shut down before the job ended. The job stays stopped until it is resumed. */
+    /**
+     * The node of a single command has started and found the job unfinished. The job stays stopped until it is resumed.
+     * A cluster does not write this event, because its jobs resume by themselves.
+     */
     record Interrupted(long fence, long atMs, String job) implements JobEvent {
         @Override
         public void accept(Visitor visitor) {
@@ -316,7 +320,7 @@ public sealed interface JobEvent {
     }
 
     /**
-     * An ended job was resumed.
+     * An ended job was resumed, or a job that waits for its kind of device was allowed a new chapter.
      *
      * @param newChapter whether it may use workers with a different fingerprint. False if absent
      */
@@ -496,7 +500,7 @@ public sealed interface JobEvent {
 
     /**
      * A different number of workers was requested. It becomes the job's maximum, and an active job is granted it at once.
-     * It is written only under the queue policy, if no token limits the request. Otherwise {@link Limited} is written.
+     * It is written only under the queue policy, for an operator's request. Otherwise {@link Limited} is written.
      */
     record Scaled(long fence, long atMs, String job, int workers) implements JobEvent {
         @Override

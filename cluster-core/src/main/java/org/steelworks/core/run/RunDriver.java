@@ -405,7 +405,7 @@ final class RunDriver implements CoordinatorPort {
         writeWhenPossible(operation, begin, next -> onChapter(next, reason));
     }
 
-    /** A write that fails restarts the coordinator, and too many restarts fail the job. */
+    /** If this write fails, the coordinator restarts. Too many restarts fail the job. */
     private <T> void writeWhenPossible(String operation, Supplier<CompletionStage<T>> write, Consumer<T> input) {
         environment.await("waiting for disk space", storage.awaitSpace(), space -> {
             if (!life.hasResult()) {

@@ -52,7 +52,7 @@ import org.steelworks.data.shard.format.InvalidShard;
  * further generation is served.
  */
 public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Command> {
-    /** A message to a supervisor. */
+    /** A message to a supervisor. Append each new {@link WireMessage}, also an answer, to {@link DataVocabulary}. */
     public sealed interface Command {}
 
     /** Opens the shards. Idempotent. */
@@ -80,7 +80,7 @@ public final class ShardSupervisor extends AbstractBehavior<ShardSupervisor.Comm
 
     /**
      * Verifies a shard's checksum again. The reply is {@link Checked}, {@link Damaged} or {@link FeedFailed}. Safe to
-     * resend. Each new check has a higher sequence number.
+     * resend. Each new check has a higher sequence number. Closing the shards aborts a running check.
      */
     public record Check(long number, String sha256, long bytesPerSecond) implements Command, WireMessage {}
 

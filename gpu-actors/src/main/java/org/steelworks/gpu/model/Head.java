@@ -137,8 +137,8 @@ final class Head {
     }
 
     /**
-     * Converts a tied LM head to bf16 once and caches it until {@link #dropCachedLmHead}. The weights must not change
-     * until then, because the cache compares only their identity.
+     * Converts the LM head to the matmuls' dtype once and caches it until {@link #dropCachedLmHead}. The weights must
+     * not change until then, because the cache compares only their identity.
      */
     void cacheLmHead(DeviceVectors weights) {
         if (isCached(weights)) {

@@ -44,6 +44,8 @@ import org.steelworks.core.witness.JournalSite;
  *
  * <p>An outage is separate from the state, and decides whether requests are refused. It begins with a failure, a takeover
  * or a slow write, and ends when the state next becomes READY.
+ *
+ * <p>Only PostgreSQL has health checks and a lease; see {@link JournalProbe#appliesTo}.
  */
 @NullUnmarked
 public final class JournalLink {
@@ -268,7 +270,7 @@ public final class JournalLink {
         return isIdle() && hasCompared.getAsBoolean();
     }
 
-    /** Whether the journal is closed, or has not answered a write for a whole tick. */
+    /** Whether the journal is closed, awaits comparison with the witnesses, or has not answered a write for a tick. */
     public boolean isStalled() {
         return state == State.WRITING ? writeTicks > 1 : !ready();
     }
@@ -437,7 +439,10 @@ public final class JournalLink {
                         error == null ? fault : "cannot be queried: " + error.getMessage(), clock.millis() - probedMs));
     }
 
-    /** Handles a health check. If it failed, the journal is closed and reopened until the database recovers. */
+    /**
+     * Handles a health check. If it failed, the journal is closed and reopened until the database recovers. A fault is
+     * ignored unless the state is READY.
+     */
     public void onProbed(Probed probed) {
         probing = false;
         latencyMs = probed.latencyMs();

@@ -48,8 +48,8 @@ import org.steelworks.ops.platform.machine.NodeFigures;
  *
  * <p>Each node that serves HTTP has one board. The board subscribes to the job scheduler, and other senders find it
  * under {@link #KEY}. Updates may be lost or repeated, and the last update for a name wins. Only the {@link NodeRoster}
- * is persisted and exchanged between boards. A new board gets the latest state from the senders. An update of a new
- * kind is repeated to it only if its sender, usually {@link BoardBroadcaster}, keeps that update.
+ * is persisted and exchanged between boards. A new board gets only the updates that the senders keep and repeat to it.
+ * The usual sender is {@link BoardBroadcaster}, which does not keep {@link RunTimed}.
  */
 public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     /** The receptionist key of all boards. */
