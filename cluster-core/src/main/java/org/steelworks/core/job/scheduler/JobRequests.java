@@ -90,7 +90,7 @@ final class JobRequests {
             refuse(
                     change.replyTo(),
                     Cause.UNAVAILABLE,
-                    MAX_PENDING + "  job changes are already waiting",
+                    MAX_PENDING + " job changes are already waiting",
                     "Try again later");
         } else {
             pendingRequests.add(change);
