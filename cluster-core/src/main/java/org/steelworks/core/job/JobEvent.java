@@ -240,7 +240,7 @@ public sealed interface JobEvent {
         }
     }
 
-    /** The job has stopped at this step, and can be resumed. */
+    /** The job has stopped at this step, and can be resumed. If its folder was unusable, {@code step} is 0. */
     record Stopped(long fence, long atMs, String job, long step) implements JobEvent {
         @Override
         public void accept(Visitor visitor) {

@@ -234,7 +234,9 @@ final class RunDriver implements CoordinatorPort {
         roster.onSlots(present);
     }
 
-    /** No request is journalled here. The scheduler repeats a stop or a pause to the next coordinator. */
+    /**
+     * No request is journalled here. The scheduler repeats a stop to the next coordinator, but decides a pause again.
+     */
     void onSchedulerCommand(RunCommand command) {
         if (command instanceof RunCommand.Scale scale) {
             roster.onScale(scale);

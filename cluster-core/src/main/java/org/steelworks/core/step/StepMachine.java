@@ -25,11 +25,14 @@ import org.steelworks.core.protocol.StepNotice;
  * all effects go through a {@link StepPort}. Members decide steps among themselves and need the coordinator only to
  * change generations. On a worker, {@code StepEngine} implements the port and calls this class on the agent thread.
  *
- * <p>Transitions: IDLE → CATCHING_UP (a plan includes this member) → STEPPING (all state is at the base step) →
+ * <p>Transitions: IDLE → CATCHING_UP (a plan includes this member) → STEPPING (the weights are at the base step) →
  * FINISHING (the last step is applied). Any active phase → STOPPED (the coordinator stops the generation) → CATCHING_UP
  * (the next plan). A member whose base is the last step goes from CATCHING_UP straight to FINISHING. A newer plan may
  * also arrive without a stop. It leads from any phase to CATCHING_UP, or to IDLE if it omits this member. Frames from
  * other generations are dropped before they reach this class.
+ *
+ * <p>Optimizer state that a member needs only as a replica may still arrive while it is STEPPING; see
+ * {@link BackgroundStateFetcher}.
  *
  * <p>No member can be two decided steps ahead of another: step t + 1 needs every member's Prepared(t + 1), which is
  * sent only after deciding t. Two {@link StepState}s therefore suffice. Once it has sent Prepared(t), a member

@@ -24,8 +24,9 @@ import org.steelworks.gpu.tensor.TensorScope;
  *
  * <p>{@link Network} owns the constant tensors that the constructor receives. The head itself owns only the cached LM
  * head. A new loss on the logits is a {@link ChunkLoss} for {@link #backward} and {@link #forward}. List its
- * kernel in {@code TrainingKernels}, and in {@code KernelLibrary.KERNELS_WITH_LOGITS} to get the capped variant. A loss
- * on the targets' log-probabilities and entropies is a {@link TokenObjective}, and needs no new kernel.
+ * kernel in {@code TrainingKernels}, and in {@code KernelLibrary.KERNELS_WITH_LOGITS} to get the capped variant. The
+ * loss itself must call that variant if {@link #isCapped}. A loss on the targets' log-probabilities and entropies is a
+ * {@link TokenObjective}, and needs no new kernel.
  */
 final class Head {
     /** Limits a chunk's logits to 64 MiB, unless a large vocabulary would leave too few rows per matmul. */
