@@ -35,6 +35,11 @@ public sealed interface JobEvent {
         return "";
     }
 
+    /** Whether snapshots must follow, so that the events of a deleted job leave the journal. */
+    default boolean deletesAJob() {
+        return false;
+    }
+
     /**
      * A scheduler took over with the next fencing token. Earlier schedulers may no longer act.
      *
@@ -58,6 +63,11 @@ public sealed interface JobEvent {
      */
     record Recovered(long fence, long atMs, List<JobRecord> jobs, JournalMark mark, long restoredMs, Recovery report)
             implements JobEvent {
+        @Override
+        public boolean deletesAJob() {
+            return jobs.stream().anyMatch(job -> job.live() == null);
+        }
+
         @Override
         public void accept(Visitor visitor) {
             visitor.on(this);
@@ -340,6 +350,11 @@ public sealed interface JobEvent {
     record Deleted(long fence, long atMs, String job, boolean files, List<String> kept) implements JobEvent {
         public Deleted {
             kept = kept == null ? List.of() : List.copyOf(kept);
+        }
+
+        @Override
+        public boolean deletesAJob() {
+            return true;
         }
 
         @Override

@@ -95,7 +95,7 @@ public final class JobJournal extends EventSourcedBehavior<JobJournal.Command, J
             if (table != null) {
                 table.apply(event);
                 firstEvent = events++ == 0 ? lastSequenceNumber(context) : firstEvent;
-                hasDeletion |= event instanceof JobEvent.Deleted;
+                hasDeletion |= event.deletesAJob();
                 inDoubtWriteCommitted |= !options.inDoubtEvents().isEmpty()
                         && options.inDoubtEvents().get(0).equals(event);
             }

@@ -137,6 +137,8 @@ public final class JournalLink {
     private long lastEvent;
     /** The first event that the next health check looks for. */
     private long uncheckedEvent;
+    /** The last event that the health check in flight looks for. */
+    private long probedEvent;
 
     private CompletableFuture<Void> pruning = CompletableFuture.completedFuture(null);
     private int checksWithoutTables;
@@ -309,16 +311,10 @@ public final class JournalLink {
         writeTicks = 0;
         writeStartedMs = clock.millis();
         state = State.WRITING;
-        if (next.events().stream().anyMatch(JournalLink::deletesAJob)) {
+        if (next.events().stream().anyMatch(JobEvent::deletesAJob)) {
             snapshots.onDeletion(writeStartedMs);
         }
         journal.tell(new JobJournal.Persist(next.events(), snapshot));
-    }
-
-    private static boolean deletesAJob(JobEvent event) {
-        return event instanceof JobEvent.Deleted
-                || (event instanceof JobEvent.Recovered recovered
-                        && recovered.jobs().stream().anyMatch(job -> job.live() == null));
     }
 
     public boolean isSnapshotDue(JobTable table) {
@@ -358,6 +354,7 @@ public final class JournalLink {
         mark = opened.table().mark();
         lastEvent = opened.lastEvent();
         uncheckedEvent = lastEvent;
+        probedEvent = lastEvent;
         boolean damaged = opened.hasGap() || options.maxSnapshot() < Long.MAX_VALUE;
         snapshots.onOpened(opened.snapshot(), damaged || opened.hasDeletion(), clock.millis());
         ticksUntilProbe = 1;
@@ -429,7 +426,7 @@ public final class JournalLink {
         long fence = mark.term().fence();
         long first = uncheckedEvent;
         long last = lastEvent;
-        uncheckedEvent = last;
+        probedEvent = last;
         long probedMs = clock.millis();
         String node = context.getSystem().address().toString();
         context.pipeToSelf(
@@ -440,13 +437,15 @@ public final class JournalLink {
     }
 
     /**
-     * Handles a health check. If it failed, the journal is closed and reopened until the database recovers. A fault is
-     * ignored unless the state is READY.
+     * Handles a health check. If it failed, the journal is closed and reopened until the database recovers. A fault that
+     * arrives in another state than READY is left to the next check, which looks for the same events again.
      */
     public void onProbed(Probed probed) {
         probing = false;
         latencyMs = probed.latencyMs();
-        if (state == State.READY && !probed.fault().isEmpty()) {
+        if (probed.fault().isEmpty()) {
+            uncheckedEvent = Math.max(uncheckedEvent, probedEvent);
+        } else if (state == State.READY) {
             markOutage(ReasonCode.JOURNAL_FAULT.of(database.redactedUrl(), probed.fault()));
             state = State.DOWN;
             context.stop(journal);

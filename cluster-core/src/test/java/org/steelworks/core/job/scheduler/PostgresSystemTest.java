@@ -156,6 +156,53 @@ class PostgresSystemTest {
         }
     }
 
+    /** Waits for three health checks. */
+    @Test
+    @Tag("long")
+    void shouldReopenAJournalWhoseLossWasFoundDuringAWrite() throws Exception {
+        executeSql("CREATE SCHEMA lossy");
+        try (SchedulerFixture scheduler = new SchedulerFixture(config(server.url() + "?currentSchema=lossy"), folder);
+                Connection other = server.connect();
+                Statement statement = other.createStatement()) {
+            awaitRow("lossy.journal_keeper");
+            afterEachInsert("DELETE FROM lossy.event_journal WHERE sequence_number = 2");
+            awaitAccepted(scheduler, "one");
+            awaitRow("lossy.event_journal WHERE event_ser_manifest LIKE '%StartsCounted'");
+            afterEachInsert("PERFORM pg_sleep(0.5)");
+
+            // The lock holds the health check until a write has begun, which then takes longer than the check.
+            other.setAutoCommit(false);
+            statement.execute("LOCK TABLE lossy.event_journal");
+            awaitRow("pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE 'SELECT%'");
+            CompletableFuture<JobAnswer> write = CompletableFuture.supplyAsync(() -> scheduler.submit("two"));
+            Awaitility.await()
+                    .atMost(SchedulerFixture.DEADLINE)
+                    .until(() -> write.isDone() || hasRow("pg_locks WHERE NOT granted HAVING count(*) > 1"));
+            other.commit();
+            write.join();
+
+            awaitRow("lossy.journal_keeper WHERE fence > 1");
+        }
+    }
+
+    private void afterEachInsert(String action) throws SQLException {
+        executeSql("CREATE OR REPLACE FUNCTION lossy.act() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN " + action
+                + "; RETURN NULL; END'; DROP TRIGGER IF EXISTS act ON lossy.event_journal;"
+                + " CREATE TRIGGER act AFTER INSERT ON lossy.event_journal FOR EACH ROW EXECUTE FUNCTION lossy.act()");
+    }
+
+    private void awaitRow(String from) {
+        Awaitility.await().atMost(SchedulerFixture.DEADLINE).until(() -> hasRow(from));
+    }
+
+    private boolean hasRow(String from) throws SQLException {
+        try (Connection connection = server.connect();
+                Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery("SELECT 1 FROM " + from)) {
+            return rows.next();
+        }
+    }
+
     /** Creates a journal whose rows have the numbers 1 to 500, and whose sequence starts anew, as in a logical replica. */
     private String staleJournal(String schema) throws SQLException {
         executeSql("CREATE SCHEMA " + schema);
