@@ -53,7 +53,7 @@ public final class CheckReport {
             lines.add("");
             lines.add(String.format(
                     Locale.ROOT,
-                    "Exact matches in %d rows: %d with the model, and %d from the server. %d answers are equal.",
+                    "Exact matches in %d rows: %d with the model, and %d from the server. Equal answers: %d.",
                     rows.size(),
                     matches(Observation::own),
                     matches(seen -> seen.served().answer()),

@@ -16,4 +16,10 @@ final class Excerpt {
                         isLong ? text.substring(0, text.offsetByCodePoints(0, MAX_CHARACTERS)) + "…" : text)
                 + '"';
     }
+
+    /** Quotes up to {@code length} code points, and marks each end at which the text goes on. */
+    static String ofPart(int[] text, int from, int length) {
+        int end = Math.min(text.length, from + length);
+        return of((from > 0 ? "…" : "") + new String(text, from, end - from) + (end < text.length ? "…" : ""));
+    }
 }

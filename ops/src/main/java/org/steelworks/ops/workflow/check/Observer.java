@@ -233,7 +233,7 @@ final class Observer {
     }
 
     private static String part(int[] text, int from) {
-        return Excerpt.of(new String(text, from, Math.min(text.length - from, 3 * CONTEXT_CHARACTERS)));
+        return Excerpt.ofPart(text, from, 3 * CONTEXT_CHARACTERS);
     }
 
     private Set<Observation.Setting> sampling(Probe probe, Answer first) throws IOException {

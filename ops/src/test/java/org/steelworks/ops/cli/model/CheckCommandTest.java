@@ -284,7 +284,7 @@ class CheckCommandTest {
         Path model = folder.resolve("talks");
 
         assertThat(Steel.ok("check", model, "--server", served(), "--served-model=talks", "--data", rows))
-                .contains("Exact matches in 3 rows: 2 with the model, and 2 from the server");
+                .contains("Exact matches in 3 rows: 2 with the model, and 2 from the server. Equal answers: 3.");
         JsonNode scores = check(model, withContent(text -> "In Oslo.", "stop"), "--served-model=talks", "--data", rows)
                 .path("data");
         assertThat(scores.path("model_acc").asDouble()).isEqualTo(2.0 / 3);
