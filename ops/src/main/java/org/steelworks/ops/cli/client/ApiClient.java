@@ -438,7 +438,8 @@ public final class ApiClient {
         String code = problem.path("code").asText("");
         if (status == 401) {
             detail = "the cluster at " + currentNode + " does not know the token of " + token.origin();
-            hint = "Set STEEL_TOKEN, or give --token-file FILE: steel up prints the file's name";
+            hint =
+                    "Give a token of this cluster with --token-file FILE or STEEL_TOKEN: steel up prints the file's name";
             // After a streamed request, the JDK discards the body of this status.
             code = ErrorCode.UNAUTHORISED.number();
         }

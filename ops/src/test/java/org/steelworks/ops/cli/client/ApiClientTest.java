@@ -124,7 +124,7 @@ class ApiClientTest {
         serve(exchange -> answer(exchange, 401, 2));
 
         assertThatThrownBy(() -> client(Map.of(), url).dismiss("a"))
-                .hasMessageContaining("does not know the token of a test [STEEL-3002]");
+                .hasMessageContaining("does not know the token of a test [STEEL-3002]. Give a token of this cluster");
     }
 
     @Test
