@@ -50,17 +50,22 @@ record ResumedRequest(Request request, Request planned, OutputFolder folder) {
     }
 
     private static List<String> changedOptions(Request planned, Request request) {
-        return ResumeChanges.ofSettings(fixedOptions(planned), fixedOptions(request));
+        Map<String, Object> recorded = fixedOptions(planned);
+        Map<String, Object> current = fixedOptions(request);
+        if (!withoutFiles(planned.reward()).equals(withoutFiles(request.reward()))) {
+            recorded.put("--reward", planned.reward());
+            current.put("--reward", request.reward());
+        }
+        return ResumeChanges.ofSettings(recorded, current);
     }
 
-    /** What a resume must repeat of the options that {@link RequestPaths} stores. */
+    /** What a resume must repeat of the options that {@link RequestPaths} stores, apart from the reward. */
     private static Map<String, Object> fixedOptions(Request request) {
         return new TreeMap<>(Map.of(
                 "--teacher", request.hasTeacher() ? "set" : "not set",
                 "the number of --data paths", request.data().size(),
                 "the number of --validation paths", request.validation().size(),
-                "--set", fixedSettings(request),
-                "--reward", withoutFiles(request.reward())));
+                "--set", fixedSettings(request)));
     }
 
     private static List<String> fixedSettings(Request request) {

@@ -213,6 +213,32 @@ class FinetuneCommandTest {
     }
 
     @Test
+    void shouldNameBothRewardCommandsWhenItRefusesAResume() throws IOException {
+        OutputFolder out = new OutputFolder(folder.resolve("out"));
+        Request planned = rewardedBy("python3", "/a/reward.py");
+        out.begin(planned);
+        out.recordInputs(planned);
+
+        assertThat(ResumedRequest.of(rewardedBy("python3", "/b/reward.py"), out).planned())
+                .isEqualTo(planned);
+        assertThatThrownBy(() -> ResumedRequest.of(rewardedBy("/usr/bin/python3", "/a/reward.py"), out))
+                .hasMessageContaining(
+                        "(--reward was [python3, /a/reward.py] and is now [/usr/bin/python3, /a/reward.py])");
+    }
+
+    private static Request rewardedBy(String... command) {
+        return new Request(
+                "owner/model",
+                List.of(),
+                List.of(),
+                Map.of(),
+                List.of(command),
+                FinetuneRule.Method.AUTO,
+                1,
+                List.of());
+    }
+
+    @Test
     void shouldReadTheTextFieldOfValidationDataToo() throws IOException {
         Path heldOut = Files.writeString(
                 folder.resolve("own.csv"),

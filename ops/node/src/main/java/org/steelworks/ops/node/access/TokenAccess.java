@@ -151,8 +151,8 @@ public final class TokenAccess {
             throw new AccessRefused(
                     Kind.FORBIDDEN,
                     program.key() + ": the token '" + tokenName + "' may not run " + words,
-                    "Use a built-in reward or filter, or ask an administrator to add the whole command line, with absolute paths, to "
-                            + AccessSettings.REWARD_COMMANDS);
+                    "Use a built-in reward or filter, or ask an administrator to add a command line with absolute paths to "
+                            + AccessSettings.REWARD_COMMANDS + ", and then use it word for word");
         }
     }
 

@@ -195,7 +195,10 @@ class JobInputsTest {
         assertThat(checkAtStart(recipe, inputs)).isEqualTo(inputs);
 
         write("mine.yaml", operators.replace("quality", "other"));
-        assertThatThrownBy(() -> checkAtSubmit(recipe)).hasMessageContainingAll("prepare.recipe", "may not run");
+        assertThatThrownBy(() -> checkAtSubmit(recipe))
+                .hasMessageContainingAll("prepare.recipe", "may not run")
+                .isInstanceOfSatisfying(AccessRefused.class, refused -> assertThat(refused.hint())
+                        .contains("then use it word for word"));
         assertThatThrownBy(() -> checkAtStart(recipe, inputs)).hasMessageContaining(UNAUTHORIZED_INPUT_MESSAGE);
 
         // A file beside the recipe would run instead of the listed program.
