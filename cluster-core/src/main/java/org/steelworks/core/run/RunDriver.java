@@ -162,8 +162,8 @@ final class RunDriver implements CoordinatorPort {
     }
 
     /**
-     * Publishes state changes to the data loader, storage and the parent actor. Called after each input, so it takes
-     * constant time if nothing has changed.
+     * Starts a due rollback, and publishes state changes to the data loader, storage and the parent actor. Called after
+     * each input, so it takes constant time if nothing has changed, unless the run waits for missing holders.
      */
     void publishChanges() {
         rollBackIfDoubted();
@@ -202,7 +202,7 @@ final class RunDriver implements CoordinatorPort {
         }
     }
 
-    /** The new chapter may have to wait for disk space or for the mirror. A wrong device is excluded before that. */
+    /** Excludes a wrong device without waiting for the new chapter, which may wait for disk space or the mirror. */
     private void journalVerdict() {
         if (assignment.purpose() != RunAssignment.Purpose.REPLAY
                 && devices.record().rollback() != null) {
@@ -453,7 +453,7 @@ final class RunDriver implements CoordinatorPort {
         chapters.mismatchedWorkers().clearRequest();
         durableStep = Math.max(durableStep, progress.step());
         devices.onRecorded(progress.step());
-        // A step ends the request for a new chapter, so the scheduler must know the new kind before it.
+        // Progress ends the scheduler's request for a new chapter, so the new kind of device must be reported first.
         reports.reportKind(chapters.kind());
         reports.onRecorded(progress);
         stateMachine.onRecorded(progress.step(), nowNs());
@@ -754,7 +754,10 @@ final class RunDriver implements CoordinatorPort {
         end(step, false, new RunUpdate.Failed(step, reason), reason);
     }
 
-    /** Fails the run without a checkpoint, because the workers' state is absent or suspect. */
+    /**
+     * Fails the run without another checkpoint, because the workers' state is absent, suspect or already saved. The
+     * state machine keeps its phase.
+     */
     private void failWithoutSaving(Reason reason) {
         publishEvent(new RunNotice(
                 RunNotice.Type.FAILED,

@@ -7,7 +7,7 @@ import org.steelworks.core.bucket.UpdateUnits;
 
 /**
  * Tracks the step of each bucket's optimizer state and compute weights on this member. The version is -1 while the data
- * is being overwritten.
+ * is invalid. An update changes the version only when it finishes.
  *
  * <p>Updates and loads in flight on the device keep writing even if their generation ends. Invalidated buckets can be
  * refilled safely only after those writes finish.

@@ -137,7 +137,7 @@ public final class StepMachine {
         return context.plan();
     }
 
-    /** Version of a bucket's compute weights; -1 while they are being replaced. */
+    /** The step of a bucket's compute weights, or -1 if they are invalid. A running update leaves it unchanged. */
     public long weightVersion(int bucket) {
         return buckets.weightsVersion(bucket);
     }
