@@ -35,9 +35,9 @@ import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.run.machine.WorkerTime;
 
 /**
- * Drives a run's {@link CoordinatorMachine}: passes inputs to it and carries out its effects. The machine owns the phase
- * of the generation, and {@link RunLife} owns the requests to end and the result. Time and messages go through a
- * {@link RunEnvironment}.
+ * Drives a run's {@link CoordinatorMachine}: passes inputs to it and carries out its effects. The machine owns the
+ * phase of the generation, and {@link RunLife} owns the run's state, the requests to end and the result. Time and
+ * messages go through a {@link RunEnvironment}.
  *
  * <p>The {@link RunCoordinator} actor owns the driver, and calls it only on its own thread. Effects that must wait for
  * the run's journal are collected as {@link JournalWrite}s. After each input, the actor calls {@link #publishChanges},
@@ -371,7 +371,7 @@ final class RunDriver implements CoordinatorPort {
     }
 
     /**
-     * Starts the rollback that the run folder records, if any, before a worker is admitted.
+     * Starts the rollback that the run folder or the journal records, if any, before a worker is admitted.
      *
      * @param fingerprint the chapter's fingerprint, or the first worker's if no remaining checkpoint records it
      */
@@ -472,7 +472,7 @@ final class RunDriver implements CoordinatorPort {
 
     /**
      * Fails the run because of a corrupt shard, even at its last step. A checkpoint is saved first, because the run may
-     * not have read the shard. Storage determines that later.
+     * not have read the shard. Storage has already marked the suspect steps, and the next coordinator rolls them back.
      */
     void onShardDamaged(Reason reason) {
         if (!life.hasResult()) {
