@@ -132,7 +132,7 @@ public record ModelCard(String title, List<String> provenance, List<Score> score
     private void appendEvaluation(StringBuilder text) {
         text.append("\n## Evaluation\n\n");
         if (scores.isEmpty()) {
-            text.append("No evaluation was run on these weights.\n");
+            text.append("This card includes no evaluation results.\n");
             return;
         }
         text.append("| task | metric | value |\n|---|---|---|\n");

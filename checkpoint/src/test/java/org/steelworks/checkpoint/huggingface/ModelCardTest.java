@@ -32,4 +32,12 @@ class ModelCardTest {
         assertThat(card)
                 .contains("| model type | steel |", "AutoTokenizer.from_pretrained(\"PATH\", trust_remote_code=True)");
     }
+
+    /** An export does not see every evaluation, such as the report of a fine-tuning. */
+    @Test
+    void shouldNotClaimThatWeightsWithoutScoresWereNeverEvaluated() {
+        String card = new ModelCard("tiny", List.of(), List.of()).text(SampleState.TINY, false, DType.F32, null);
+
+        assertThat(card).contains("## Evaluation\n\nThis card includes no evaluation results.\n");
+    }
 }

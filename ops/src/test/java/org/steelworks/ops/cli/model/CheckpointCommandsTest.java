@@ -155,7 +155,7 @@ class CheckpointCommandsTest {
                 benchmark.resolve("arts.csv"), ",Question,A,B,C,D,Answer\n0,one,1,2,3,4,B\n1,two,1,2,3,4,A\n");
         CliRun before = CliRun.of("export", run, "--out", folder.resolve("before"));
         assertThat(before.exitCode()).as(before.err()).isZero();
-        assertThat(folder.resolve("before/README.md")).content().contains("No evaluation");
+        assertThat(folder.resolve("before/README.md")).content().contains("includes no evaluation results");
 
         CliRun eval = CliRun.of(
                 "eval",
@@ -182,7 +182,7 @@ class CheckpointCommandsTest {
         assertThat(folder.resolve("after/README.md"))
                 .content()
                 .contains("| cmmlu | acc | " + String.format(java.util.Locale.ROOT, "%.4f", accuracy) + " |")
-                .doesNotContain("No evaluation", "cmmlu_arts", "stderr");
+                .doesNotContain("no evaluation", "cmmlu_arts", "stderr");
     }
 
     @Test
