@@ -329,6 +329,13 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
         return steps(shape, data.maxEpochs());
     }
 
+    /** Returns the steps of a recipe, which may give epochs instead. */
+    long stepsOf(RunSpec.Training run, StepConfig shape) {
+        return run.train().steps() > 0
+                ? run.train().steps()
+                : steps(shape.withBatchOf(run), run.examples().epochs());
+    }
+
     long steps(StepConfig shape, double epochs) {
         return (long) Math.ceil(epochs * data.examples() / shapes().examples(shape));
     }

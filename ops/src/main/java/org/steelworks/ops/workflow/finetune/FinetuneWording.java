@@ -4,6 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalLong;
 import org.steelworks.ops.workflow.finetune.FinetuneRule.Choice;
 import org.steelworks.ops.workflow.finetune.FinetuneRule.Data;
 import org.steelworks.ops.workflow.finetune.FinetuneRule.Method;
@@ -12,10 +14,17 @@ import org.steelworks.ops.workflow.finetune.FinetuneRule.TimeEstimate;
 
 /** Words the choices and the refusals of {@link FinetuneRule} for the user. It decides nothing about the run. */
 final class FinetuneWording {
+    private static final String FROM_USER = "from your settings";
+
     private FinetuneWording() {}
 
-    /** Returns the explanations of a choice, one line each. */
-    static List<String> reasons(FinetuneRule rule, Choice choice) {
+    /**
+     * Returns the explanations of a choice, one line each.
+     *
+     * @param userSteps the steps, if the user's settings replace the chosen ones
+     * @param userRate the same for the learning rate
+     */
+    static List<String> reasons(FinetuneRule rule, Choice choice, OptionalLong userSteps, OptionalDouble userRate) {
         Data data = rule.data();
         StepConfig shape = choice.shape();
         double examples = rule.shapes().examples(shape);
@@ -35,17 +44,24 @@ final class FinetuneWording {
                         ? "a GPU answers " + shape.microBatch() + " of them together"
                         : "small batches give a short run more steps"));
         lines.add(format(
-                "Rate:   %.1e, for this method and a model of width %,d",
-                choice.learningRate(), rule.model().hiddenSize()));
+                "Rate:   %.1e, %s",
+                userRate.orElse(choice.learningRate()),
+                userRate.isPresent()
+                        ? FROM_USER
+                        : format(
+                                "for this method and a model of width %,d",
+                                rule.model().hiddenSize())));
+        long steps = userSteps.orElse(choice.steps());
+        String stepsReason = choice.endsEarly()
+                ? "the run ends early, because more would memorize the data"
+                : "an estimate of what fits into the time";
         double stepSeconds = choice.time().stepSeconds();
         lines.add(format(
                 "Steps:  %,d of about %s s, or %.2f epochs; %s",
-                choice.steps(),
+                steps,
                 format(stepSeconds < 0.1 ? "%.2f" : "%.1f", stepSeconds),
-                choice.steps() * examples / data.examples(),
-                choice.endsEarly()
-                        ? "the run ends early, because more would memorize the data"
-                        : "an estimate of what fits into the time"));
+                steps * examples / data.examples(),
+                userSteps.isPresent() ? FROM_USER : stepsReason));
         long tooLong = data.lengths().stream()
                 .filter(length -> length > shape.length())
                 .count();

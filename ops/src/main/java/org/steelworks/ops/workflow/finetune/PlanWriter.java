@@ -43,9 +43,7 @@ record PlanWriter(
                 .with("train.optimizer.grad_clip", FinetuneDefaults.GRAD_CLIP);
         RunSpec.Training run = reader.read(chosen).training();
         StepConfig shape = choice.shape().withBatchOf(run);
-        long steps = run.train().steps() > 0
-                ? run.train().steps()
-                : rule.steps(shape, run.examples().epochs());
+        long steps = rule.stepsOf(run, shape);
         OutputSize size = new OutputSize(run);
         double checkpointSeconds = OverheadPlan.writeSeconds(size.checkpointBytes());
         ValidationPlan validation =

@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.OptionalDouble;
+import java.util.OptionalLong;
 import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
 import org.steelworks.core.recipe.Recipe;
@@ -126,8 +128,9 @@ final class Planner {
             choice = rule.choose(
                     costs, request.seconds(), startupSeconds + clock.getAsDouble() + trials.answerSeconds());
         }
-        requireDisk(reader.read(costs.draftForShape(choice.shape())).training());
-        explain(rule, choice, costs, initialRecipe.training());
+        RunSpec.Training run = reader.read(costs.draftForShape(choice.shape())).training();
+        requireDisk(run);
+        explain(rule, choice, costs, run);
         new PlanWriter(reader, costs, hardware.local(), results, clock, console::println)
                 .write(rule, choice, startupSeconds, trials.answerSeconds());
         Files.deleteIfExists(folder.split().resolve(ExampleFiles.SAMPLE));
@@ -165,9 +168,14 @@ final class Planner {
         if (hasGpus) {
             console.println(describeGpus(costs, choice.shape()));
         }
-        FinetuneWording.reasons(rule, choice).forEach(console::println);
+        OptionalLong userSteps =
+                request.setsLength() ? OptionalLong.of(rule.stepsOf(run, choice.shape())) : OptionalLong.empty();
+        OptionalDouble userRate = request.sets("train.optimizer.lr")
+                ? OptionalDouble.of(run.train().optimizer().lr())
+                : OptionalDouble.empty();
+        FinetuneWording.reasons(rule, choice, userSteps, userRate).forEach(console::println);
         UntrainedTokens.warning(run).ifPresent(warning -> console.println("warning: " + warning.text()));
-        if (!hardware.local()) {
+        if (!hardware.local() && userSteps.isEmpty()) {
             console.println("The steps fit "
                     + (hasGpus ? "an assumed speed of the GPUs" : "workers with this machine's CPU")
                     + "; the cluster may be faster or slower.");

@@ -9,6 +9,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -187,7 +189,8 @@ class FinetuneRuleTest {
 
         // 3 epochs of 8 examples, 2 at a time
         assertThat(choice.steps()).isEqualTo(12);
-        assertThat(FinetuneWording.reasons(rule, choice)).anyMatch(line -> line.contains("ends early"));
+        assertThat(FinetuneWording.reasons(rule, choice, OptionalLong.empty(), OptionalDouble.empty()))
+                .anyMatch(line -> line.contains("ends early"));
     }
 
     @Test
@@ -209,7 +212,7 @@ class FinetuneRuleTest {
         FinetuneRule.Choice choice = rule.choose(new Laptop(16 * GIB), 600, 20);
 
         assertThat(choice.shape().length()).isLessThanOrEqualTo(512);
-        assertThat(FinetuneWording.reasons(rule, choice))
+        assertThat(FinetuneWording.reasons(rule, choice, OptionalLong.empty(), OptionalDouble.empty()))
                 .anyMatch(line -> line.contains("1.0 %") && line.contains("context is 2,048"));
     }
 

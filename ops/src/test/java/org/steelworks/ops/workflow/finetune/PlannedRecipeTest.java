@@ -163,6 +163,25 @@ class PlannedRecipeTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    train.steps=2           | Steps:  2 of about | from your settings
+                    train.epochs=7          | Steps:             | 7.00 epochs; from your settings
+                    train.optimizer.lr=3e-6 | Rate:   3.0e-06    | from your settings
+                    """)
+    void shouldPrintTheUsersSettingInPlaceOfItsOwnChoice(String setting, String start, String end) throws Exception {
+        StringWriter messages = new StringWriter();
+        command.setErr(new PrintWriter(messages));
+
+        planFiles(SampleData.PAIRS.writeTraining(folder, 20), SampleData.PAIRS.writeValidation(folder, 2), setting);
+
+        assertThat(messages.toString().lines()).anyMatch(line -> line.startsWith(start) && line.endsWith(end));
+        assertThat(messages.toString().contains("The steps fit")).isEqualTo(!start.startsWith("Steps"));
+    }
+
     private void assertValid(Recipe recipe, Request request, RunKind kind) throws IOException {
         RunSpec.Training run = recipe.training();
         assertThat(run.kind()).isEqualTo(kind);
