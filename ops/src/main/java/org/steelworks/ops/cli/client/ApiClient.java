@@ -27,6 +27,7 @@ import javax.net.ssl.SSLSocketFactory;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.recipe.RecipeResource;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.node.http.ErrorCode;
 import org.steelworks.ops.remote.http.HttpConnections;
@@ -121,6 +122,31 @@ public final class ApiClient {
     /** Asks whether this many jobs like the given one would be accepted, and fails if not. Creates no job. */
     void trySubmit(ObjectNode body, String key, int jobs) {
         postJob(body.deepCopy().put("trial", jobs), key);
+    }
+
+    /**
+     * Fails if the cluster forbids this token a reward command or an environment. Any other failure, such as that of an
+     * earlier release without the route, leaves the decision to the submission.
+     */
+    public void requireAccess(List<RecipeResource> resources) {
+        ObjectNode body = JSON.createObjectNode();
+        for (RecipeResource resource : resources) {
+            if (resource instanceof RecipeResource.Program program) {
+                program.resolvedArguments().forEach(body.putArray("reward_command")::add);
+            } else if (resource instanceof RecipeResource.Environment environment) {
+                body.put("environment", environment.url());
+            }
+        }
+        if (body.isEmpty()) {
+            return;
+        }
+        try {
+            post("/api/v1/access/check", body, Map.of());
+        } catch (CommandFailure e) {
+            if (String.valueOf(e.getMessage()).contains("[" + ErrorCode.FORBIDDEN.number() + "]")) {
+                throw e;
+            }
+        }
     }
 
     /** Returns the jobs of a group, and fails if it has none. */

@@ -232,6 +232,9 @@ public final class FinetuneCommand implements Callable<Integer> {
                 LocalDevices.gpus(Optional.of(originalDevice), console::println);
             }
         } else {
+            if (!local) {
+                cluster.client().requireAccess(finetune.rewardSources());
+            }
             requireInputs();
             if (resume) {
                 LocalTraining.sayNothingToResume(spec, out);

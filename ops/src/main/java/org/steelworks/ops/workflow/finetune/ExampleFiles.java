@@ -69,7 +69,7 @@ record ExampleFiles(DraftReader reader, DetectedData data, TeacherPlanner teache
         };
     }
 
-    private static RecipeDraft withRewards(RecipeDraft draft, List<String> reward) {
+    static RecipeDraft withRewards(RecipeDraft draft, List<String> reward) {
         // A short run stays close to the initial policy without a KL penalty. If all rewards of a step were equal,
         // an entropy bonus would be the only gradient, and Adam would scale it up to a full update.
         RecipeDraft grpo = draft.with("grpo.completions", COMPLETIONS)

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +15,11 @@ import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.io.Disk;
+import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeException;
+import org.steelworks.core.recipe.RecipeResource;
+import org.steelworks.core.recipe.RecipeResources;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
@@ -123,6 +128,27 @@ public final class Finetune {
     /** The output folder's path when it was planned. */
     public Path plannedFolder() throws IOException {
         return folder.storedPaths().map(paths -> Path.of(paths.folder())).orElse(folder.dir());
+    }
+
+    /**
+     * Returns the reward command and the environment that the recipe will have. Leaves out one that is not certain
+     * before planning. Writes nothing.
+     */
+    public List<RecipeResource> rewardSources() {
+        RecipeDraft draft =
+                ExampleFiles.withRewards(new RecipeDraft(), request.reward()).withAll(request.settings());
+        List<String> settings = Stream.of(FixedRecipeKeys.REWARD_COMMAND, FixedRecipeKeys.ENVIRONMENT_URL)
+                .filter(key -> !Request.variableSets(key))
+                .flatMap(key -> draft.setting(key).stream())
+                .toList();
+        try {
+            return RecipeResources.ofOptions(settings, folder.dir()).stream()
+                    .filter(resource -> !(resource instanceof RecipeResource.Program program
+                            && program.rawArguments().stream().anyMatch(folder::mayBePlannedFile)))
+                    .toList();
+        } catch (RecipeException | InvalidPathException reportedByPlanning) {
+            return List.of();
+        }
     }
 
     public void planForThisMachine(Optional<TrainSpec.Device> requestedDevice) throws Exception {

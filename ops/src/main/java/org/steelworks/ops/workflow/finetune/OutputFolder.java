@@ -95,6 +95,12 @@ record OutputFolder(Path dir) {
         publish(requestPaths(), JSON.writeValueAsString(RequestPaths.of(request, dir)));
     }
 
+    /** Whether a word of a command may name a file that planning writes. */
+    boolean mayBePlannedFile(String word) {
+        Path path = dir.resolve(word).normalize();
+        return path.startsWith(split()) || path.equals(recipe());
+    }
+
     boolean isPlanned() {
         return Files.exists(recipe()) && Files.exists(request());
     }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /** An immutable builder for a recipe, which maps dotted keys to YAML values. */
@@ -50,6 +51,11 @@ final class RecipeDraft {
             draft = draft.with(parts[0], parts[1]);
         }
         return draft;
+    }
+
+    /** Returns a key as {@code key=value}, or empty if it is absent or given only by a map for its section. */
+    Optional<String> setting(String key) {
+        return Optional.ofNullable(values.get(key)).map(value -> key + "=" + value);
     }
 
     /** Returns a key's value if it is a whole number from 1 to 9,999,999, and otherwise empty. */

@@ -68,13 +68,21 @@ public record Request(
 
     /** Whether {@code --set} or an environment variable gives this recipe key, a key below it, or its whole section. */
     boolean sets(String key) {
+        return overlaps(settings.stream().map(setting -> setting.split("=", 2)[0]), key) || variableSets(key);
+    }
+
+    /** The same for environment variables alone. */
+    static boolean variableSets(String key) {
         Stream<String> variables = System.getenv().keySet().stream()
                 .filter(name -> name.startsWith("STEEL_") && name.contains("__"))
                 .map(name -> name.substring("STEEL_".length())
                         .toLowerCase(Locale.ROOT)
                         .replace("__", "."));
-        return Stream.concat(settings.stream().map(setting -> setting.split("=", 2)[0]), variables)
-                .anyMatch(given -> (given + ".").startsWith(key + ".") || key.startsWith(given + "."));
+        return overlaps(variables, key);
+    }
+
+    private static boolean overlaps(Stream<String> keys, String key) {
+        return keys.anyMatch(given -> (given + ".").startsWith(key + ".") || key.startsWith(given + "."));
     }
 
     boolean setsLength() {

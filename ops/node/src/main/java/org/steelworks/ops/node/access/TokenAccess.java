@@ -4,11 +4,15 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubName;
+import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.RecipeResource;
 import org.steelworks.core.reward.EnvironmentUrl;
 import org.steelworks.core.s3.S3Cache;
@@ -89,6 +93,35 @@ public final class TokenAccess {
      */
     public void requireOptions(List<String> options, Path folder) {
         check(null, new AccessTask.OfOptions(options, folder));
+    }
+
+    /**
+     * Checks a reward command and an environment before their recipe exists, and reports both refusals together. Reads
+     * no file.
+     *
+     * @param command empty for none
+     */
+    public void requireListed(List<String> command, Optional<String> environment) {
+        List<AccessRefused> refusals = new ArrayList<>();
+        try {
+            if (!command.isEmpty()) {
+                requireProgram(new RecipeResource.Program(FixedRecipeKeys.REWARD_COMMAND, command, command));
+            }
+        } catch (AccessRefused e) {
+            refusals.add(e);
+        }
+        try {
+            environment.ifPresent(
+                    url -> requireEnvironment(new Input.Environment(FixedRecipeKeys.ENVIRONMENT_URL, url)));
+        } catch (AccessRefused e) {
+            refusals.add(e);
+        }
+        if (!refusals.isEmpty()) {
+            throw new AccessRefused(
+                    Kind.FORBIDDEN,
+                    refusals.stream().map(AccessRefused::getMessage).collect(Collectors.joining("; ")),
+                    refusals.stream().map(AccessRefused::hint).collect(Collectors.joining(". ")));
+        }
     }
 
     private <T> T check(Path dir, AccessTask.Check<T> check) {

@@ -31,6 +31,7 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, AccessGuard accessGuard, Ex
         return List.of(
                 Endpoint.get(JOBS, Role.VIEWER, new JobList(jobs)::list),
                 Endpoint.post(JOBS, Role.SUBMITTER, submit::submit),
+                Endpoint.post("/api/v1/access/check", Role.SUBMITTER, submit::checkAccess),
                 Endpoint.get(JOBS + "/{id}", Role.VIEWER, this::get),
                 Endpoint.delete(JOBS + "/{id}", Role.SUBMITTER, this::delete),
                 Endpoint.post(JOBS + "/{id}/stop", Role.SUBMITTER, this::stop),

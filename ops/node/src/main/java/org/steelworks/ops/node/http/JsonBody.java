@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 
 /** A request body that is a JSON object. Validation errors name the offending field. */
@@ -55,6 +57,17 @@ record JsonBody(JsonNode object) {
             throw malformed("the field " + field + " is not a string", "Quote it");
         }
         return value.textValue();
+    }
+
+    /** Returns a list of strings, which is empty if the field is absent. */
+    List<String> texts(String field) {
+        JsonNode value = object.path(field);
+        List<String> texts = new ArrayList<>();
+        value.forEach(element -> texts.add(element.textValue()));
+        if (!(value.isMissingNode() || value.isNull() || value.isArray()) || texts.contains(null)) {
+            throw malformed("the field " + field + " is not a list of strings", "Give one such as [\"a\", \"b\"]");
+        }
+        return texts;
     }
 
     /** Returns an integer field, or {@code fallback} if it is absent. */

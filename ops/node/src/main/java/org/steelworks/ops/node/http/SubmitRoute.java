@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -22,6 +23,7 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.reward.EnvironmentUrl;
 import org.steelworks.ops.node.access.AllowedRecipe;
 import org.steelworks.ops.platform.http.Responses;
 
@@ -121,6 +123,27 @@ record SubmitRoute(
                         trialJobs,
                         timeLimit,
                         halving)));
+    }
+
+    /** Tells a client whether a submission could use a reward command and an environment. It grants nothing. */
+    CompletionStage<HttpResponse> checkAccess(Call call) {
+        JsonBody body = JsonBody.of(call).rejectUnknownFields(Set.of("reward_command", "environment"));
+        List<String> command = body.texts("reward_command");
+        Optional<String> environment =
+                Optional.ofNullable(body.text("environment")).map(SubmitRoute::environmentUrl);
+        HttpResponse allowed = HttpResponse.create().withStatus(204);
+        return confinement.check(call, () -> allowed, access -> {
+            access.requireListed(command, environment);
+            return allowed;
+        });
+    }
+
+    private static String environmentUrl(String text) {
+        try {
+            return EnvironmentUrl.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw JsonBody.malformed("the field environment " + e.getMessage(), "Correct the URL");
+        }
     }
 
     /** Returns null if the field is absent. The scheduler checks the values. */

@@ -64,6 +64,29 @@ class AccessGuardTest {
     }
 
     @Test
+    void shouldCheckACommandAndAnEnvironmentWithoutARecipe() throws Exception {
+        String route = "/api/v1/access/check";
+        Map<String, ?> unlisted = Map.of("reward_command", List.of("other"), "environment", "http://127.0.0.1:1");
+
+        assertThat(cluster.post(submitterToken, route, unlisted)
+                        .isForbiddenBy("reward-commands")
+                        .isForbiddenBy("environments")
+                        .body()
+                        .toString())
+                .doesNotContain("/usr/bin/env", "--strict");
+        cluster.post(adminToken, route, unlisted).hasStatus(204);
+        cluster.post(submitterToken, route, Map.of("reward_command", ConfinedServer.ALLOWED_REWARD_COMMAND))
+                .hasStatus(204);
+        for (Map<String, ?> malformed : List.<Map<String, ?>>of(
+                Map.of("reward_command", "other"),
+                Map.of("reward_command", List.of(1)),
+                Map.of("environment", "nowhere"),
+                Map.of("recipe", ""))) {
+            cluster.post(submitterToken, route, malformed).hasStatus(400);
+        }
+    }
+
+    @Test
     void shouldCheckAccessToFilesNeededToReplayAStep() throws Exception {
         write(root.resolve("steps/run/recipe.resolved.yaml"), cluster.sftRecipe(secretFile));
         String recipe =

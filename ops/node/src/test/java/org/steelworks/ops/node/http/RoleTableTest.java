@@ -73,6 +73,7 @@ class RoleTableTest {
             viewer    GET /api/v1/jobs/{id}/events
             viewer    GET /api/v1/jobs/{id}/changes/{change}
             submitter POST /api/v1/jobs
+            submitter POST /api/v1/access/check
             submitter GET /api/v1/jobs/{id}/download
             submitter GET /ui/runs/{id}/download
             submitter POST /api/v1/jobs/{id}/fork
