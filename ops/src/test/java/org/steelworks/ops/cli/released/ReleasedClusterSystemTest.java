@@ -15,7 +15,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,12 +28,7 @@ import org.steelworks.ops.cli.SteelProcess;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.remote.s3.MemoryS3;
 
-/**
- * A killed cluster of commit 5d4b7c4c keeps its journal, tokens, uploads and mirror, and its jobs keep their bits.
- *
- * <p>The short form is {@code ReleasedTuningSystemTest}.
- */
-@Tag("long")
+/** A killed cluster of commit 5d4b7c4c keeps its journal, tokens, uploads and mirror, and its jobs keep their bits. */
 @Timeout(900)
 class ReleasedClusterSystemTest {
     private static final Path ROOT = Path.of("/tmp/steelworks-released-cluster");

@@ -44,7 +44,7 @@ class ReleasedFoldersSystemTest {
         folders.close();
     }
 
-    /** The short form is {@code ReleasedTuningSystemTest}. */
+    /** The short form is {@code ReleasedClusterSystemTest}. */
     @Test
     @Tag("long")
     void shouldResumeTheJobsOfACluster() throws Exception {

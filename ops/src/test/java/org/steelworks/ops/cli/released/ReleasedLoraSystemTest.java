@@ -76,14 +76,12 @@ class ReleasedLoraSystemTest {
                 .doesNotContain("at temperature 1");
     }
 
-    /** The short form is {@code KernelCompatibilityTest}. */
     @Test
-    @Tag("long")
     void shouldResumeAForkOfQwen2WithAllLogits() throws Exception {
         resume("fork", "fork", ROOT.resolve("parent"), "--at", 2, "--set", "train.optimizer.lr=1e-3");
     }
 
-    /** The short form is {@code ReleasedTuningSystemTest}. */
+    /** The short form is {@code ReleasedClusterSystemTest}. */
     @Test
     @Tag("long")
     void shouldKeepTheUploadsTheInvitationAndTheJobOfACluster() throws Exception {

@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
@@ -24,10 +23,7 @@ import org.steelworks.ops.node.wiring.LocalNode;
  * Finishes a GRPO job at temperature 2, a DPO job and a queued GRPO job of commit b8723755c. Their ledgers, which
  * have a digest of every gradient, must equal that commit's.
  * On another CPU model they have its kernels and arithmetic, and nearly its gradients.
- *
- * <p>The short form is {@code KernelCompatibilityTest}.
  */
-@Tag("long")
 @Timeout(900)
 class ReleasedTemperatureSystemTest {
     private static final Path ROOT = Path.of("/tmp/steelworks-released-temperature");

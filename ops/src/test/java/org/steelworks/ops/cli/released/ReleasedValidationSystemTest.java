@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
@@ -44,7 +43,6 @@ class ReleasedValidationSystemTest {
     }
 
     @Test
-    @Tag("long")
     void aRunResumesWithItsOwnRuleAndExportsItsTokenizersEnd() throws Exception {
         String recorded = Files.readString(RUN.resolve("recipe.resolved.yaml"));
         assertThat(Steel.expectFailure("train", RECIPE, "--dir", RUN, "--resume", "--set=train.validation_rule=spread"))
