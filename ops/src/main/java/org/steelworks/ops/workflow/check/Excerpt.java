@@ -17,7 +17,7 @@ final class Excerpt {
                 + '"';
     }
 
-    /** Quotes up to {@code length} code points, and marks each end at which the text goes on. */
+    /** Quotes up to {@code length} code points, and marks each end at which the text continues. */
     static String ofPart(int[] text, int from, int length) {
         int end = Math.min(text.length, from + length);
         return of((from > 0 ? "…" : "") + new String(text, from, end - from) + (end < text.length ? "…" : ""));
