@@ -525,14 +525,16 @@ final class RunDriver implements CoordinatorPort {
         }
     }
 
+    /** Ignores the result, even a failure, if the state machine no longer waits for it. */
     void onBaseFound(RunStorage.FoundBase found) {
+        if (stateMachine.phase() != CoordinatorMachine.Phase.FINDING_BASE) {
+            return;
+        }
         if (found.base() == null) {
             failWithoutSaving(ReasonCode.CANNOT_RESUME.of(found.reason()));
             return;
         }
-        if (stateMachine.phase() == CoordinatorMachine.Phase.FINDING_BASE) {
-            reportRollback(found.base().step());
-        }
+        reportRollback(found.base().step());
         stateMachine.changes().onBaseFound(found.base(), found.reason(), nowNs());
     }
 
