@@ -22,6 +22,7 @@ import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
 import org.apache.pekko.persistence.typed.javadsl.RetentionCriteria;
 import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
+import org.slf4j.Logger;
 import org.steelworks.core.database.JournalRows;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.io.Futures;
@@ -37,9 +38,9 @@ import org.steelworks.core.run.machine.RunCaveat;
  * scheduler. It is not on the critical path of a step. A restarted coordinator reads the journal and queries the
  * workers without interrupting training.
  *
- * <p>Every decision that affects the run is journalled before it is announced. If the journal or storage fails, the
- * actor throws and its parent restarts it. After {@link RunUpdate.Finished}, {@link RunUpdate.Stopped} or
- * {@link RunUpdate.Failed}, it only releases workers and waits to be stopped.
+ * <p>A plan is journalled before the workers receive it, and the result before the scheduler does. If the journal or
+ * storage fails, the actor throws and its parent restarts it. After {@link RunUpdate.Finished},
+ * {@link RunUpdate.Stopped} or {@link RunUpdate.Failed}, it only releases workers and waits to be stopped.
  *
  * <p>This actor only carries messages and journal writes. {@link RunDriver} decides, and {@link RunLife} has the states.
  */
@@ -176,8 +177,10 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     }
 
     private void closeQuietly() {
+        // The failure may arrive on another thread, which must not use the actor's context.
+        Logger log = context.getLog();
         var unused = ports.close().exceptionally(failure -> {
-            context.getLog().warn("closing the files of run {} failed: {}", run(), failure.toString());
+            log.warn("closing the files of run {} failed: {}", run(), failure.toString());
             return null;
         });
     }

@@ -35,6 +35,7 @@ final class InMemoryRunStorage implements RunStorage {
     /** The simulated disk that successive coordinators of a run share. */
     static final class Disk {
         final TreeMap<Long, Decision> ledger = new TreeMap<>();
+        CompletableFuture<Done> closing = CompletableFuture.completedFuture(Done.getInstance());
         final Set<Long> checkpoints = new HashSet<>();
         final Map<ReplyKey, List<ReplyEntry>> replies = new HashMap<>();
         final List<RunNotice> events = new ArrayList<>();
@@ -284,7 +285,7 @@ final class InMemoryRunStorage implements RunStorage {
         synchronized (disk) {
             disk.writers -= open ? 1 : 0;
             open = false;
+            return disk.closing;
         }
-        return CompletableFuture.completedFuture(Done.getInstance());
     }
 }
