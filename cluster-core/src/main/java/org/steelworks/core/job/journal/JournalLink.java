@@ -73,7 +73,7 @@ public final class JournalLink {
 
     /** An empty database gets its tables after this many checks, because a dump may be about to fill it. */
     private static final int CHECKS_BEFORE_CREATING = 5;
-    /** The number of ticks between health checks, which renew the lease. Only ticks in the state READY count. */
+    /** The number of ticks between health checks, which renew the lease. Ticks count while the journal is open. */
     private static final int PROBE_TICKS = 10;
 
     /**
@@ -418,7 +418,8 @@ public final class JournalLink {
     }
 
     private void probe() {
-        if (state != State.READY || probing || !JournalProbe.appliesTo(database) || --ticksUntilProbe > 0) {
+        boolean open = state == State.READY || state == State.WRITING;
+        if (!open || probing || !JournalProbe.appliesTo(database) || --ticksUntilProbe > 0) {
             return;
         }
         probing = true;

@@ -165,10 +165,10 @@ class PostgresSystemTest {
                 Connection other = server.connect();
                 Statement statement = other.createStatement()) {
             awaitRow("lossy.journal_keeper");
-            afterEachInsert("DELETE FROM lossy.event_journal WHERE sequence_number = 2");
+            afterEachInsert("lossy", "DELETE FROM lossy.event_journal WHERE sequence_number = 2");
             awaitAccepted(scheduler, "one");
             awaitRow("lossy.event_journal WHERE event_ser_manifest LIKE '%StartsCounted'");
-            afterEachInsert("PERFORM pg_sleep(0.5)");
+            afterEachInsert("lossy", "PERFORM pg_sleep(0.5)");
 
             // The lock holds the health check until a write has begun, which then takes longer than the check.
             other.setAutoCommit(false);
@@ -185,10 +185,33 @@ class PostgresSystemTest {
         }
     }
 
-    private void afterEachInsert(String action) throws SQLException {
-        executeSql("CREATE OR REPLACE FUNCTION lossy.act() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN " + action
-                + "; RETURN NULL; END'; DROP TRIGGER IF EXISTS act ON lossy.event_journal;"
-                + " CREATE TRIGGER act AFTER INSERT ON lossy.event_journal FOR EACH ROW EXECUTE FUNCTION lossy.act()");
+    /** Waits for two health checks. */
+    @Test
+    @Tag("long")
+    void shouldRenewTheLeaseWhileOneWriteFollowsAnother() throws Exception {
+        executeSql("CREATE SCHEMA busy");
+        try (SchedulerFixture scheduler = new SchedulerFixture(config(server.url() + "?currentSchema=busy"), folder)) {
+            awaitRow("busy.journal_keeper");
+            afterEachInsert("busy", "PERFORM pg_sleep(0.5)");
+            for (int job = 0; job < 60; job++) {
+                scheduler.submitWithoutWaiting("job-" + job);
+            }
+            awaitRow("busy.event_journal WHERE event_ser_manifest LIKE '%Submitted'");
+            executeSql("DELETE FROM busy.journal_keeper");
+
+            awaitRow("busy.journal_keeper");
+
+            assertThat(hasRow("busy.event_journal WHERE event_ser_manifest LIKE '%Submitted' HAVING count(*) < 60"))
+                    .as("the writes are still going on")
+                    .isTrue();
+        }
+    }
+
+    private void afterEachInsert(String schema, String action) throws SQLException {
+        executeSql("SET search_path = " + schema
+                + "; CREATE OR REPLACE FUNCTION act() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN " + action
+                + "; RETURN NULL; END'; DROP TRIGGER IF EXISTS act ON event_journal;"
+                + " CREATE TRIGGER act AFTER INSERT ON event_journal FOR EACH ROW EXECUTE FUNCTION act()");
     }
 
     private void awaitRow(String from) {

@@ -78,6 +78,11 @@ final class SchedulerFixture implements AutoCloseable {
     }
 
     JobAnswer submit(String key) {
+        submitWithoutWaiting(key);
+        return answers.receiveMessage(DEADLINE);
+    }
+
+    void submitWithoutWaiting(String key) {
         scheduler.tell(new JobScheduler.Submit(
                 key,
                 "kind: prepare\nprepare:\n  in: [raw]\n",
@@ -88,7 +93,6 @@ final class SchedulerFixture implements AutoCloseable {
                 0,
                 null,
                 answers.getRef()));
-        return answers.receiveMessage(DEADLINE);
     }
 
     SchedulerNotice awaitNotice(Predicate<SchedulerNotice> condition) {
