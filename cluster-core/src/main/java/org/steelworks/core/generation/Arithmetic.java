@@ -45,6 +45,9 @@ public enum Arithmetic {
     /** The newest version of the releases whose jobs record none. */
     public static final Arithmetic OF_EARLIER_JOBS = V5;
 
+    /** The newest version of the releases whose revisions of a job record none. */
+    public static final Arithmetic OF_EARLIER_REVISIONS = V6;
+
     static final String FINGERPRINT_KEY = "arithmetic";
 
     /** Returns the version with which a new run starts in a release whose newest version is this one. */

@@ -188,7 +188,7 @@ public record Job(
     Job revised(JobEvent.Revised event) {
         return with().recipe(event.recipe())
                 .hasAutoKeys(true)
-                .arithmetic(Arithmetic.NEWEST)
+                .arithmetic(event.arithmetic())
                 .dir(event.dir())
                 .ownsFolder(ownsFolder && event.dir().equals(dir))
                 .minWorkers(event.minWorkers())

@@ -306,9 +306,22 @@ public sealed interface JobEvent {
      * The job's recipe was revised. Workers, checkpoints or folders changed, but no hyperparameters.
      *
      * @param recipe the resolved recipe text
+     * @param arithmetic the newest version of the release that accepted the revision
      */
-    record Revised(long fence, long atMs, String job, String recipe, String dir, int minWorkers, int maxWorkers)
+    record Revised(
+            long fence,
+            long atMs,
+            String job,
+            String recipe,
+            String dir,
+            int minWorkers,
+            int maxWorkers,
+            Arithmetic arithmetic)
             implements JobEvent {
+        public Revised {
+            arithmetic = arithmetic == null ? Arithmetic.OF_EARLIER_REVISIONS : arithmetic;
+        }
+
         @Override
         public void accept(Visitor visitor) {
             visitor.on(this);

@@ -86,7 +86,7 @@ class JobSerializationTest {
                         ReasonCode.RUN_FAILS.of(ReasonCode.NO_HEARTBEAT.of(4)).withDetail(Reason.plain("x"))),
                 new JobEvent.Succeeded(1, 2, "j", 3, Reason.NONE),
                 new JobEvent.Interrupted(1, 2, "j"),
-                new JobEvent.Revised(1, 2, "j", "kind: x", "/d", 3, 4),
+                new JobEvent.Revised(1, 2, "j", "kind: x", "/d", 3, 4, Arithmetic.NEWEST),
                 new JobEvent.Moved(
                         1,
                         2,
@@ -203,6 +203,21 @@ class JobSerializationTest {
                         .get()
                         .cause())
                 .isEqualTo(Reason.plain("no disk"));
+    }
+
+    @Test
+    void shouldKeepTheArithmeticOfAJobThatAnEarlierReleaseRevised() {
+        byte[] stored =
+                """
+                {"fence":1,"atMs":2,"job":"j","recipe":"kind: x","dir":"/d","minWorkers":1,"maxWorkers":2}"""
+                        .getBytes(StandardCharsets.UTF_8);
+        JobEvent.Revised revised = SerializationExtension.get(kit.system())
+                .deserialize(stored, JobEvent.Revised.class)
+                .get();
+        JobTable table = new JobTable();
+        Job job = table.find(new TestJob("sft-0001").arithmetic(Arithmetic.V5).submitTo(table));
+
+        assertThat(job.revised(revised).arithmetic()).isEqualTo(Arithmetic.V6);
     }
 
     @Test

@@ -263,7 +263,7 @@ class JobTest {
 
     @Test
     void shouldTakeARevisedRecipeAndNotOwnAnotherFolder() {
-        assertThat(changesBy(new JobEvent.Revised(FENCE, 6, ID, "revised", "/dir", 1, 3)))
+        assertThat(changesBy(new JobEvent.Revised(FENCE, 6, ID, "revised", "/dir", 1, 3, Arithmetic.NEWEST)))
                 .isEqualTo(Map.of(
                         "recipe",
                         "revised",
@@ -275,9 +275,9 @@ class JobTest {
                         true,
                         "arithmetic",
                         Arithmetic.NEWEST));
-        assertThat(changesBy(new JobEvent.Revised(FENCE, 7, ID, "revised", "/moved", 1, 3)))
+        assertThat(changesBy(new JobEvent.Revised(FENCE, 7, ID, "revised", "/moved", 1, 3, Arithmetic.NEWEST)))
                 .isEqualTo(Map.of("dir", "/moved", "ownsFolder", false));
-        assertThat(changesBy(new JobEvent.Revised(FENCE, 8, ID, "revised", "/moved", 1, 3)))
+        assertThat(changesBy(new JobEvent.Revised(FENCE, 8, ID, "revised", "/moved", 1, 3, Arithmetic.NEWEST)))
                 .isEmpty();
     }
 

@@ -3,6 +3,7 @@ package org.steelworks.core.job.request;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.NullUnmarked;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.job.Job;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.job.JobEvent;
@@ -58,7 +59,8 @@ public final class ReviseRule {
                 recipe.resolvedYaml(),
                 folder,
                 recipe.spec().cluster().minWorkers(),
-                recipe.spec().cluster().maxWorkers());
+                recipe.spec().cluster().maxWorkers(),
+                Arithmetic.NEWEST);
         return new ChangeRule.Change(job, event, null);
     }
 }

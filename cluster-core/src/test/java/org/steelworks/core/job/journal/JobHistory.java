@@ -7,6 +7,7 @@ import org.jspecify.annotations.NullUnmarked;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.RandomDeviceEvents;
 import org.steelworks.core.device.Trust;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.halving.SweepPoint;
 import org.steelworks.core.job.Job;
 import org.steelworks.core.job.JobEvent;
@@ -96,7 +97,8 @@ final class JobHistory {
             return List.of(
                     new JobEvent.Resumed(fence, nowMs, id, random.nextBoolean()),
                     new JobEvent.Deleted(fence, nowMs, id, random.nextBoolean(), List.of("notes-" + small)),
-                    new JobEvent.Revised(fence, nowMs, id, "recipe " + small, "/moved/" + id, 1, small),
+                    new JobEvent.Revised(
+                            fence, nowMs, id, "recipe " + small, "/moved/" + id, 1, small, Arithmetic.NEWEST),
                     new JobEvent.Assessed(
                             fence,
                             nowMs,

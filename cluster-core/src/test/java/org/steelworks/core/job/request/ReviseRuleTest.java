@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobEvent;
@@ -89,7 +90,8 @@ class ReviseRuleTest {
                             recipe.resolvedYaml(),
                             dir,
                             2,
-                            recipe == recipeWithFewerWorkers ? 3 : 4));
+                            recipe == recipeWithFewerWorkers ? 3 : 4,
+                            Arithmetic.NEWEST));
         }
     }
 

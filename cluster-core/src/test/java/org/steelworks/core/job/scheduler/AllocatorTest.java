@@ -15,6 +15,7 @@ import org.jspecify.annotations.NullUnmarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobEvent;
 import org.steelworks.core.job.JobOwner;
@@ -85,7 +86,8 @@ class AllocatorTest {
         cluster.setCpus(9);
         JobId job = cluster.start(training(1, 1, 8));
 
-        cluster.table.apply(new JobEvent.Revised(FENCE, 0, job.value(), Recipes.TRAINING, "/moved", 1, 8));
+        cluster.table.apply(
+                new JobEvent.Revised(FENCE, 0, job.value(), Recipes.TRAINING, "/moved", 1, 8, Arithmetic.NEWEST));
 
         assertThat(cluster.reconcile()).containsExactly(cluster.narrowed(job, 4));
     }

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.Job;
 import org.steelworks.core.job.JobAnswer.Cause;
@@ -277,7 +278,7 @@ class JobChangesTest {
         assertChanges(
                 revise("key", fewer),
                 job.id(),
-                new JobEvent.Revised(FENCE, cluster.nowMs, job.id().value(), resolved, dir, 2, 3));
+                new JobEvent.Revised(FENCE, cluster.nowMs, job.id().value(), resolved, dir, 2, 3, Arithmetic.NEWEST));
         assertRefuses(decide(revise("key", AllocatorFixture.ON_CPUS)), Cause.OTHER_SCIENCE, "is 12, the run has 8");
         assertRefuses(decide(revise("key", INVALID)), Cause.INVALID_RECIPE, "nonsense");
     }
