@@ -42,7 +42,8 @@ import org.steelworks.core.run.machine.RunCaveat;
  * storage fails, the actor throws and its parent restarts it. After {@link RunUpdate.Finished},
  * {@link RunUpdate.Stopped} or {@link RunUpdate.Failed}, it only releases workers and waits to be stopped.
  *
- * <p>This actor only carries messages and journal writes. {@link RunDriver} decides, and {@link RunLife} has the states.
+ * <p>This actor decides at its start whether the run can continue. After that it only carries messages and journal
+ * writes: {@link RunDriver} decides, and {@link RunLife} has the states.
  */
 public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Command, RunEvent, RunState> {
     private static final Duration TICK = Duration.ofMillis(20);

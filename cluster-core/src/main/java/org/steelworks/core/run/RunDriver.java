@@ -35,13 +35,18 @@ import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.run.machine.WorkerTime;
 
 /**
- * Drives a run's {@link CoordinatorMachine}: passes inputs to it and carries out its effects. The machine owns the
- * phase of the generation, and {@link RunLife} owns the run's state, the requests to end and the result. Time and
- * messages go through a {@link RunEnvironment}.
+ * Drives a run's {@link CoordinatorMachine}: passes inputs to it and carries out its effects. It also begins chapters,
+ * and decides the run's result. The machine owns the phase of the generation, and {@link RunLife} owns the run's state
+ * and its result. A request to end waits in {@code RunLife} until {@link StopTiming} passes it to the machine.
  *
- * <p>The {@link RunCoordinator} actor owns the driver, and calls it only on its own thread. Effects that must wait for
- * the run's journal are collected as {@link JournalWrite}s. After each input, the actor calls {@link #publishChanges},
- * persists the events of {@link #takeJournalWrites}, runs their actions, and publishes the changes again.
+ * <p>A generation is one set of workers with a plan. A chapter is a span of steps with one fingerprint, and a rollback
+ * begins a new one. A slot supervises one worker. The fence is the scheduler's number, which outdates the events of
+ * earlier coordinators.
+ *
+ * <p>The {@link RunCoordinator} actor owns the driver, and calls it only on its own thread. Callbacks of storage and the
+ * feed become messages to that actor. After each input, the actor calls {@link #publishChanges}. If there are then
+ * {@link JournalWrite}s, it persists them, runs their actions, and publishes the changes again. It passes no input once
+ * {@link RunEvent.Ended} is durable. A restarted actor creates a new driver from the journal and the run folder.
  */
 final class RunDriver implements CoordinatorPort {
     private static final Logger LOG = LoggerFactory.getLogger(RunDriver.class);
@@ -69,7 +74,7 @@ final class RunDriver implements CoordinatorPort {
     private final StopTiming stops;
     private final ReplyDesk replies;
 
-    /** The plan that {@link #journalWhenRecorded} holds back, or null. */
+    /** The plan that {@link #journalPlanIfAllowed} holds back, or null. */
     private GenerationPlan pendingPlan;
     /** The number of data change points that storage is still writing. No plan is journalled meanwhile. */
     private int pendingDataChanges;
@@ -122,6 +127,7 @@ final class RunDriver implements CoordinatorPort {
             boolean feedMoved = state.feed() != null && !state.feed().equals(feed.endpoint());
             stateMachine.takeover().recover(state.plan(), feedMoved);
         }
+        // This copy of the folder may lack replies that the workers have trained on.
         if (storage.isReplicated()
                 && assignment.setup().recordsReplies()
                 && assignment.purpose() != RunAssignment.Purpose.REPLAY) {
@@ -272,6 +278,7 @@ final class RunDriver implements CoordinatorPort {
         }
     }
 
+    /** The roster decides about a slot's own messages. Those of its worker count only while this run holds the slot. */
     void onSlotMessage(SlotProtocol.FromSlot message) {
         if (message instanceof SlotProtocol.PlanReceived received) {
             planDelivery.onReceived(received.member(), received.generation());
@@ -407,7 +414,7 @@ final class RunDriver implements CoordinatorPort {
         writeWhenPossible(operation, begin, next -> onChapter(next, reason));
     }
 
-    /** If this write fails, the coordinator restarts. Too many restarts fail the job. */
+    /** If this write fails, the coordinator restarts. Too many restarts without progress fail the job. */
     private <T> void writeWhenPossible(String operation, Supplier<CompletionStage<T>> write, Consumer<T> input) {
         environment.await("waiting for disk space", storage.awaitSpace(), space -> {
             if (!life.hasResult()) {
@@ -457,7 +464,7 @@ final class RunDriver implements CoordinatorPort {
         reports.reportKind(chapters.kind());
         reports.onRecorded(progress);
         stateMachine.onRecorded(progress.step(), nowNs());
-        journalWhenRecorded();
+        journalPlanIfAllowed();
     }
 
     /**
@@ -471,8 +478,9 @@ final class RunDriver implements CoordinatorPort {
     }
 
     /**
-     * Fails the run because of a corrupt shard, even at its last step. A checkpoint is saved first, because the run may
-     * not have read the shard. Storage has already marked the suspect steps, and the next coordinator rolls them back.
+     * Fails the run because of a corrupt shard, even at its last step. The machine first tries to save any newer
+     * state, because the run may not have read the shard. Storage has already marked the suspect steps, and the next
+     * coordinator rolls them back.
      */
     void onShardDamaged(Reason reason) {
         if (!life.hasResult()) {
@@ -484,7 +492,7 @@ final class RunDriver implements CoordinatorPort {
     /** Records why storage cannot write steps at present. An empty reason means that it can again. */
     void onStorageBlocked(Reason reason) {
         stateMachine.onStorageBlocked(reason);
-        journalWhenRecorded();
+        journalPlanIfAllowed();
     }
 
     /** Applies a stored data change as soon as possible. */
@@ -515,7 +523,7 @@ final class RunDriver implements CoordinatorPort {
         pendingDataChanges--;
         dataEvent(RunNotice.Type.DATA_ADDED, changePoint, effect.added());
         dataEvent(RunNotice.Type.DATA_MIXED, changePoint, effect.mixed());
-        journalWhenRecorded();
+        journalPlanIfAllowed();
     }
 
     private void dataEvent(RunNotice.Type type, DataPlace changePoint, String description) {
@@ -649,17 +657,20 @@ final class RunDriver implements CoordinatorPort {
         }
     }
 
-    /** Journals the plan as soon as {@link GenerationChange#mayJournal} allows it. */
+    /**
+     * Journals the plan as soon as {@link GenerationChange#mayJournal} allows it. That is normally once the earlier steps
+     * are in the ledger, but it may be sooner if the ledger cannot be written.
+     */
     @Override
     public void journal(GenerationPlan plan) {
         pendingPlan = plan;
         if (!stateMachine.changes().mayJournal(plan)) {
             storage.flush();
         }
-        journalWhenRecorded();
+        journalPlanIfAllowed();
     }
 
-    private void journalWhenRecorded() {
+    private void journalPlanIfAllowed() {
         if (pendingPlan == null
                 || pendingDataChanges > 0
                 || !stateMachine.changes().mayJournal(pendingPlan)) {

@@ -17,8 +17,9 @@ import org.steelworks.core.run.machine.RunNotice.Type;
  * <p>Legal transitions: WAITING → STOPPING (enough workers, or a lost worker) → FINDING_BASE (if some bucket has no
  * holder) → JOURNALING → FORMING (plan sent) → RUNNING (all ready) → ENDING (all finished the last step) → ENDED. A
  * lost worker, a new worker, a stop request or a stalled step leads from any intermediate phase back to STOPPING.
- * STOPPING returns to WAITING while recorded steps depend on {@link MissingHolders}. ENDED is final. Messages are resent until
- * answered, and answers for older generations are dropped.
+ * STOPPING returns to WAITING while recorded steps depend on {@link MissingHolders}, and a rollback also leads to
+ * WAITING. After a takeover, WAITING leads directly to RUNNING if the generation still runs. ENDED is final. Messages
+ * are resent until answered, and answers for older generations are dropped.
  *
  * <p>This class handles arrivals, losses, notices and time. {@link GenerationChange}, {@link Departures} and
  * {@link Verdicts} make the other transitions. They share the {@link CoordinatorParts}.
