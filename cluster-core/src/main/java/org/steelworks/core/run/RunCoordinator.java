@@ -308,7 +308,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
         }
     }
 
-    /** Persists the events of an input, and only then runs their side effects. */
+    /** Persists the events of an input, and only then runs their actions. */
     private Effect<RunEvent, RunState> persistChanges() {
         driver.publishChanges();
         List<RunDriver.JournalWrite> writes = driver.takeJournalWrites();

@@ -36,17 +36,17 @@ import org.steelworks.core.run.machine.WorkerTime;
 
 /**
  * Drives a run's {@link CoordinatorMachine}: passes inputs to it and carries out its effects. It also begins chapters,
- * and decides the run's result. The machine owns the phase of the generation, and {@link RunLife} owns the run's state
- * and its result. A request to end waits in {@code RunLife} until {@link StopTiming} passes it to the machine.
+ * and journals the run's end. The machine owns the phase of the generation, and {@link RunLife} owns the run's state
+ * and its result. A request to stop, suspend or pause waits in {@code RunLife}, and {@link StopTiming} decides about it.
  *
  * <p>A generation is one set of workers with a plan. A chapter is a span of steps with one fingerprint, and a rollback
- * begins a new one. A slot supervises one worker. The fence is the scheduler's number, which outdates the events of
- * earlier coordinators.
+ * begins a new one. A slot supervises one worker. The fence is the number of the job scheduler's term. The journal's
+ * state ignores an event that follows one with a higher fence.
  *
  * <p>The {@link RunCoordinator} actor owns the driver, and calls it only on its own thread. Callbacks of storage and the
  * feed become messages to that actor. After each input, the actor calls {@link #publishChanges}. If there are then
  * {@link JournalWrite}s, it persists them, runs their actions, and publishes the changes again. It passes no input once
- * {@link RunEvent.Ended} is durable. A restarted actor creates a new driver from the journal and the run folder.
+ * {@link RunEvent.Ended} is durable. A restarted actor creates a new driver.
  */
 final class RunDriver implements CoordinatorPort {
     private static final Logger LOG = LoggerFactory.getLogger(RunDriver.class);
@@ -78,18 +78,13 @@ final class RunDriver implements CoordinatorPort {
     private GenerationPlan pendingPlan;
     /** The number of data change points that storage is still writing. No plan is journalled meanwhile. */
     private int pendingDataChanges;
-    /** The last step in the ledger and the metrics. It may be ahead of the last checkpoint. */
+    /** The last step that storage has reported as recorded. It may be ahead of the last checkpoint. */
     private long durableStep;
     /** The last generation that this driver has passed to the feed and to storage, or 0. */
     private long servedGeneration;
 
     private long timesShownNs;
     private List<WorkerTime> shownTimes = List.of();
-    /**
-     * Empty unless a shard is damaged. The run then fails with this reason instead of stopping or finishing. Only a
-     * suspension that leaves the workers claimed still ends as a stop.
-     */
-    private Reason shardCorruption = Reason.NONE;
 
     RunDriver(
             RunAssignment assignment,
@@ -278,7 +273,7 @@ final class RunDriver implements CoordinatorPort {
         }
     }
 
-    /** The roster decides about a slot's own messages. Those of its worker count only while this run holds the slot. */
+    /** The roster decides about a slot's own messages. Those of its worker need a claimed slot, except an offer. */
     void onSlotMessage(SlotProtocol.FromSlot message) {
         if (message instanceof SlotProtocol.PlanReceived received) {
             planDelivery.onReceived(received.member(), received.generation());
@@ -434,18 +429,19 @@ final class RunDriver implements CoordinatorPort {
             reportRollback(next.step());
             durableStep = next.step();
             roster.clearRefusals();
-            stateMachine.verdicts().onChapter(next.step());
-            publishEvent(RunNotice.of(
-                    RunNotice.Type.CHAPTER,
-                    stateMachine.generationNumber(),
-                    "",
-                    next.step(),
-                    ReasonCode.CHAPTER.of(
-                            next.number(),
-                            next.step(),
-                            Reason.plain(next.differs()).and(reason))));
+            stateMachine.verdicts().onChapter(next.step(), () -> announceChapter(next, reason));
             roster.claim();
         });
+    }
+
+    private void announceChapter(Chapter next, Reason reason) {
+        publishEvent(RunNotice.of(
+                RunNotice.Type.CHAPTER,
+                stateMachine.generationNumber(),
+                "",
+                next.step(),
+                ReasonCode.CHAPTER.of(
+                        next.number(), next.step(), Reason.plain(next.differs()).and(reason))));
     }
 
     private void onRecorded(RunStorage.Outcome outcome) {
@@ -484,8 +480,7 @@ final class RunDriver implements CoordinatorPort {
      */
     void onShardDamaged(Reason reason) {
         if (!life.hasResult()) {
-            shardCorruption = reason;
-            stateMachine.departures().onFailure(reason, nowNs());
+            stateMachine.departures().onDataDamaged(reason, nowNs());
         }
     }
 
@@ -748,10 +743,6 @@ final class RunDriver implements CoordinatorPort {
 
     @Override
     public void ended(long step, boolean completed) {
-        if (!shardCorruption.isEmpty()) {
-            failWithoutSaving(shardCorruption);
-            return;
-        }
         end(
                 step,
                 completed,

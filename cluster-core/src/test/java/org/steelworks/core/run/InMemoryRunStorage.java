@@ -51,6 +51,9 @@ final class InMemoryRunStorage implements RunStorage {
         /** A full disk stores no audit record and begins no chapter. */
         volatile boolean full;
 
+        /** Ends the waits that began while the disk was full. */
+        final CompletableFuture<Done> space = new CompletableFuture<>();
+
         int blockedRollbacks;
 
         int flushes;
@@ -169,7 +172,7 @@ final class InMemoryRunStorage implements RunStorage {
         synchronized (disk) {
             if (disk.full) {
                 disk.blockedRollbacks++;
-                return new CompletableFuture<>();
+                return disk.space;
             }
             return CompletableFuture.completedFuture(Done.getInstance());
         }

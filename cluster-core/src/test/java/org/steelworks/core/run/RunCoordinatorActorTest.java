@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
@@ -866,6 +867,54 @@ class RunCoordinatorActorTest {
         worker(FINGERPRINT);
         awaitRunning(1);
         assertThat(withDiskLock(() -> disk.chapter)).isEqualTo(new Chapter(2, 0, FINGERPRINT, "a.bin is damaged"));
+    }
+
+    @Test
+    void shouldLogTheEndAfterTheChapterOfARollbackThatDelayedIt() {
+        launch(2, 1);
+        worker(FINGERPRINT);
+        worker(FINGERPRINT);
+        awaitRunning(1);
+        advance(4);
+        awaitRecorded(3);
+        disk.full = true;
+        workers.get(1).reportReplicaMismatch();
+        await().atMost(DEADLINE).until(() -> withDiskLock(() -> disk.blockedRollbacks) == 1);
+
+        coordinator.tell(new RunCoordinator.ShardDamaged(Reason.plain("b.bin is damaged")));
+        disk.full = false;
+        disk.space.complete(Done.getInstance());
+
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Failed(0, Reason.plain("b.bin is damaged")));
+        assertThat(withDiskLock(() -> List.copyOf(disk.events)))
+                .extracting(RunNotice::type)
+                .endsWith(RunNotice.Type.CHAPTER, RunNotice.Type.FAILED);
+    }
+
+    @Test
+    void shouldNotLogACompletionIfAShardIsDamagedAtTheLastStep() {
+        synchronized (disk) {
+            disk.deferWrites = true;
+        }
+        launch(2, 1);
+        worker(FINGERPRINT);
+        worker(FINGERPRINT);
+        awaitRunning(1);
+        advance(LAST_STEP);
+        await().atMost(DEADLINE).until(() -> status().phase() == CoordinatorMachine.Phase.ENDING);
+
+        coordinator.tell(new RunCoordinator.ShardDamaged(Reason.plain("a.bin is damaged")));
+        status();
+        synchronized (disk) {
+            disk.deferWrites = false;
+            disk.deferredWrites.forEach(Runnable::run);
+        }
+
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Failed(LAST_STEP, Reason.plain("a.bin is damaged")));
+        assertThat(withDiskLock(() -> List.copyOf(disk.events)))
+                .extracting(RunNotice::type)
+                .endsWith(RunNotice.Type.FAILED)
+                .doesNotContain(RunNotice.Type.ENDED);
     }
 
     @Test

@@ -122,6 +122,12 @@ public final class Departures {
         saveAndEnd(ReasonCode.RUN_FAILS.of(reason), nowNs);
     }
 
+    /** Like {@link #onFailure}, but the run fails even if it has reached its last step. */
+    public void onDataDamaged(Reason reason, long nowNs) {
+        run.stopIntent.onDataDamaged(reason);
+        onFailure(reason, nowNs);
+    }
+
     private void saveAndEnd(Reason reason, long nowNs) {
         if (run.phase() == Phase.ENDED) {
             return;
@@ -200,6 +206,8 @@ public final class Departures {
             run.verdicts.rollBack(run.rollbacks.deferred(), nowNs);
         } else if (!completed && run.stopIntent.isFailing()) {
             fail(run.stopIntent.failure());
+        } else if (!run.stopIntent.dataDamage().isEmpty()) {
+            fail(run.stopIntent.dataDamage());
         } else if (!completed && run.stopIntent.reason().is(ReasonCode.DRAIN_SAVE)) {
             // This checkpoint was only for draining workers. Release them and resume training.
             run.stopIntent.resume();

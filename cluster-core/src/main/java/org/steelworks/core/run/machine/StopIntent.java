@@ -16,6 +16,7 @@ final class StopIntent {
     private final CheckpointScheduler saves;
     private Reason endReason = Reason.NONE;
     private Reason failure = Reason.NONE;
+    private Reason dataDamage = Reason.NONE;
     private long saveDeadlineNs;
     /** The number of saves that had already failed when the end was requested. */
     private int failuresBeforeEnd;
@@ -45,6 +46,15 @@ final class StopIntent {
 
     Reason failure() {
         return failure;
+    }
+
+    /** Returns why the run's data is damaged, or an empty reason. Such a run never completes. */
+    Reason dataDamage() {
+        return dataDamage;
+    }
+
+    void onDataDamaged(Reason reason) {
+        dataDamage = reason;
     }
 
     void requestEnd(Reason reason) {

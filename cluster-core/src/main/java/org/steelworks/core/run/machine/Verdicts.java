@@ -184,8 +184,10 @@ public final class Verdicts {
      * Begins a chapter after {@code step}, because the workers' fingerprint has changed or later state may be corrupt.
      * Later records are dropped. Allowed only while the run is waiting with no workers, or has a pending rollback
      * ({@link PendingRollback}).
+     *
+     * @param announce logs the chapter. It runs before a requested end, which must be the run's last event
      */
-    public void onChapter(long step) {
+    public void onChapter(long step, Runnable announce) {
         if (run.rollbacks.due() != null) {
             run.workers.discardState();
         }
@@ -194,6 +196,7 @@ public final class Verdicts {
                     "a chapter cannot begin while the run is " + run.phase() + " with " + run.workers.all());
         }
         run.takeover.beginChapter(step);
+        announce.run();
         if (run.stopIntent.isEnding()) {
             run.departures.end(step, false, Math.max(run.lastTickNs, run.phaseStartNs));
         }

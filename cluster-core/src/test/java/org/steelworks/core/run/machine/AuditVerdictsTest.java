@@ -124,7 +124,7 @@ class AuditVerdictsTest extends AuditFixture {
         machine.verdicts().excludeBlamedWorkers();
         assertThat(effects.all(PortCall.ExcludeFaulty.class))
                 .containsExactly(new PortCall.ExcludeFaulty(member(1, 1), ReasonCode.AUDIT_FAULTY.of(W1, 32, 24)));
-        machine.verdicts().onChapter(20);
+        machine.verdicts().onChapter(20, () -> {});
         machine.onRegistered(member(1, 2), 0, nowNs);
         assertThat(machine.isRegistered(member(1, 2))).isFalse();
 

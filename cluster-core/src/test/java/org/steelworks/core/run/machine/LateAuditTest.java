@@ -60,7 +60,7 @@ class LateAuditTest extends AuditFixture {
 
         assertRollsBack(weightsDiffer);
         assertThat(causes(Type.DIFFERS)).containsExactly(weightsDiffer.reason());
-        machine.verdicts().onChapter(20);
+        machine.verdicts().onChapter(20, () -> {});
         assertThat(effects.all(PortCall.Ended.class)).containsExactly(new PortCall.Ended(20, false));
     }
 
@@ -147,7 +147,7 @@ class LateAuditTest extends AuditFixture {
         reportAudit(32, CLEAN);
         assertThat(effects.log).isEmpty();
 
-        machine.verdicts().onChapter(20);
+        machine.verdicts().onChapter(20, () -> {});
         effects.clear();
         reportAudit(32, CLEAN);
 

@@ -70,7 +70,7 @@ class NewChapterTest extends RecoveryFixture {
                 .as("seconds without a generation")
                 .isEqualTo(60);
 
-        machine.verdicts().onChapter(10);
+        machine.verdicts().onChapter(10, () -> {});
 
         assertThat(effects.all(Release.class)).containsExactly(new Release(A, reason.english()));
         assertThat(effects.all(Expel.class)).containsExactly(new Expel(B, reason), new Expel(C, reason));
@@ -88,7 +88,7 @@ class NewChapterTest extends RecoveryFixture {
             assertThat(machine.isRegistered(B)).isFalse();
         }
 
-        machine.verdicts().onChapter(10);
+        machine.verdicts().onChapter(10, () -> {});
 
         assertThat(effects.all(ExcludeFaulty.class)).containsExactly(new ExcludeFaulty(B, DAMAGED_SHARD.reason()));
         assertThat(effects.all(Release.class)).extracting(Release::member).containsExactly(A, C);
@@ -98,7 +98,7 @@ class NewChapterTest extends RecoveryFixture {
     void shouldRecordAndSaveTheLaterStepsAgain() {
         rollBack();
 
-        machine.verdicts().onChapter(10);
+        machine.verdicts().onChapter(10, () -> {});
         assertThat(machine.lastAcceptedStep()).isEqualTo(10);
         assertThat(machine.lastCheckpointStep()).isEqualTo(10);
         assertThat(effects.audits.rollback()).isNull();
@@ -116,7 +116,7 @@ class NewChapterTest extends RecoveryFixture {
     @Test
     void shouldExpelAWorkerThatReturnsWithStateOfTheEarlierChapter() {
         rollBack();
-        machine.verdicts().onChapter(10);
+        machine.verdicts().onChapter(10, () -> {});
 
         reattach(A);
         answerStop(holding(31, 1, 0), A);
@@ -128,7 +128,7 @@ class NewChapterTest extends RecoveryFixture {
     void shouldNotWaitForTheStateOfTheEarlierChapter() {
         machine.onMissing(A, UNREACHABLE, nowNs);
         rollBack();
-        machine.verdicts().onChapter(10);
+        machine.verdicts().onChapter(10, () -> {});
         resumeFromStepTen();
 
         send(D, new StepNotice.Stable(2, 10, steps(11, 11)));
@@ -142,7 +142,7 @@ class NewChapterTest extends RecoveryFixture {
         machine.onCrashed(A, KILLED, nowNs);
         machine.onCrashed(B, KILLED, nowNs);
         rollBack();
-        machine.verdicts().onChapter(10);
+        machine.verdicts().onChapter(10, () -> {});
         resumeFromStepTen();
 
         machine.onCrashed(D, KILLED, nowNs);
@@ -157,7 +157,7 @@ class NewChapterTest extends RecoveryFixture {
 
         machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
         assertThat(effects.log).isEmpty();
-        machine.verdicts().onChapter(10);
+        machine.verdicts().onChapter(10, () -> {});
 
         assertThat(effects.log)
                 .endsWith(event(Type.ENDED, 1, 10, ReasonCode.STOP_REQUESTED.of()), new Ended(10, false));

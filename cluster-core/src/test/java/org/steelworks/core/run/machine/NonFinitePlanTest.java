@@ -108,7 +108,7 @@ class NonFinitePlanTest extends RecoveryFixture {
         }
         List.of(A, B).forEach(member -> machine.onExited(member, KILLED, nowNs));
 
-        machine.verdicts().onChapter(0);
+        machine.verdicts().onChapter(0, () -> {});
         startRun(C, D);
 
         assertThat(machine.plan().skipStep()).isEqualTo(-1);

@@ -233,7 +233,7 @@ class RollbackVerdictsTest extends AuditFixture {
         reportDifferingReplica(0);
         effects.clear();
 
-        machine.verdicts().onChapter(10);
+        machine.verdicts().onChapter(10, () -> {});
 
         assertThat(effects.calls).containsExactly("expel 0", "expel 1", "release 2");
         assertThat(machine.verdicts().pendingRollback()).isNull();
@@ -247,25 +247,25 @@ class RollbackVerdictsTest extends AuditFixture {
         doubtStepsAfter(26);
         machine.departures().onStopped(ReasonCode.STOP_REQUESTED.of(), nowNs);
 
-        machine.verdicts().onChapter(20);
+        machine.verdicts().onChapter(20, () -> {});
 
         assertThat(effects.all(PortCall.Ended.class)).containsExactly(new PortCall.Ended(20, false));
     }
 
     @Test
     void shouldBeginAChapterWithoutARollbackOnlyWhileNoWorkerIsRegistered() {
-        machine.verdicts().onChapter(10);
+        machine.verdicts().onChapter(10, () -> {});
         assertThat(machine.lastAcceptedStep()).isEqualTo(10);
 
         machine.onRegistered(member(0, 1), 0, nowNs);
 
-        assertThatThrownBy(() -> machine.verdicts().onChapter(5)).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> machine.verdicts().onChapter(5, () -> {})).isInstanceOf(IllegalStateException.class);
     }
 
     @Test
     void shouldBeginNoChapterAfterTheRunHasEnded() {
         machine.departures().fail(Reason.plain("a fatal error"));
 
-        assertThatThrownBy(() -> machine.verdicts().onChapter(5)).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> machine.verdicts().onChapter(5, () -> {})).isInstanceOf(IllegalStateException.class);
     }
 }
