@@ -2,6 +2,7 @@ package org.steelworks.core.job;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceReport;
@@ -63,9 +64,10 @@ public sealed interface RunCommand {
      * Use only these slots. The scheduler sends this at once to each job that needs devices.
      *
      * @param moves whether the scheduler knows that they lack the kind of the run's fingerprint
-     * @param hasAlternative whether the run reports {@link RunUpdate.Unfit} instead of failing if they all refuse it
+     * @param replaceableKind the job's kind, if the scheduler has another to try. If all slots refuse the run, it then
+     *     reports that kind as {@link RunUpdate.Unfit} instead of failing
      */
-    record Slots(List<Pool> pools, boolean moves, boolean hasAlternative) implements Setting {}
+    record Slots(List<Pool> pools, boolean moves, Optional<DeviceKind> replaceableKind) implements Setting {}
 
     /**
      * The slots of one kind.

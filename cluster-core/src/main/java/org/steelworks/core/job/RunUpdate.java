@@ -64,8 +64,11 @@ public sealed interface RunUpdate {
     /** The kind of device in the run's fingerprint. Sent when the run has read or taken one, and on each change. */
     record KindFound(DeviceKind kind) implements RunUpdate {}
 
-    /** Every worker of the job's kind has refused it. See {@link RunCommand.Slots#hasAlternative}. */
-    record Unfit() implements RunUpdate {}
+    /**
+     * Every worker of this kind has refused the job. A run may repeat it until it gets other slots or ends, so the job may
+     * have another kind by now. See {@link RunCommand.Slots#replaceableKind}.
+     */
+    record Unfit(DeviceKind kind) implements RunUpdate {}
 
     /** The lock of the run's folder has this fencing number, which is above the scheduler's. The run has done nothing. */
     record Fenced(long fence) implements RunUpdate {

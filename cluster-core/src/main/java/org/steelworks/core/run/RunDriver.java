@@ -37,11 +37,13 @@ import org.steelworks.core.run.machine.WorkerTime;
 /**
  * Drives a run's {@link CoordinatorMachine}: passes inputs to it and carries out its effects. It also begins chapters,
  * and journals the run's end. The machine owns the phase of the generation, and {@link RunLife} owns the run's state
- * and its result. A request to stop, suspend or pause waits in {@code RunLife}, and {@link StopTiming} decides about it.
+ * and its result. A request to stop, suspend or pause waits in {@code RunLife}. {@link StopTiming} decides when the
+ * machine hears of it.
  *
- * <p>A generation is one set of workers with a plan. A chapter is a span of steps with one fingerprint, and a rollback
- * begins a new one. A slot supervises one worker. The fence is the number of the job scheduler's term. The journal's
- * state ignores an event that follows one with a higher fence.
+ * <p>A generation is one set of workers with a plan. A chapter is a span of steps with one fingerprint. A rollback of
+ * suspect steps begins a new chapter, but a return to a checkpoint after lost workers does not. A slot supervises one
+ * worker. The fence is the number of the job scheduler's term. The journal's state ignores an event that follows one
+ * with a higher fence.
  *
  * <p>The {@link RunCoordinator} actor owns the driver, and calls it only on its own thread. Callbacks of storage and the
  * feed become messages to that actor. After each input, the actor calls {@link #publishChanges}. If there are then
@@ -365,11 +367,10 @@ final class RunDriver implements CoordinatorPort {
     }
 
     private void onAllRefused(Reason refusals) {
-        if (roster.hasAlternative()) {
-            environment.report(new RunUpdate.Unfit());
-        } else {
-            failWithoutSaving(ReasonCode.ALL_REFUSED.of(refusals));
-        }
+        roster.replaceableKind()
+                .ifPresentOrElse(
+                        kind -> environment.report(new RunUpdate.Unfit(kind)),
+                        () -> failWithoutSaving(ReasonCode.ALL_REFUSED.of(refusals)));
     }
 
     /**
@@ -464,8 +465,8 @@ final class RunDriver implements CoordinatorPort {
     }
 
     /**
-     * Saves a checkpoint and fails the run, because a data loading error is not transient. The run can be resumed once
-     * the data is fixed.
+     * Fails the run unless it has reached its last step, because a data loading error is not transient. The machine first
+     * tries to save any newer state, and the run can be resumed once the data is fixed.
      */
     private void onFeedFailed(String reason) {
         if (!life.hasResult()) {

@@ -104,9 +104,9 @@ final class WorkerRoster {
         claim();
     }
 
-    /** See {@link RunCommand.Slots#hasAlternative}. */
-    boolean hasAlternative() {
-        return granted != null && granted.hasAlternative();
+    /** See {@link RunCommand.Slots#replaceableKind}. */
+    Optional<DeviceKind> replaceableKind() {
+        return granted == null ? Optional.empty() : granted.replaceableKind();
     }
 
     /** The scheduler may have chosen the pools before it learned the run's own kind. */

@@ -208,7 +208,7 @@ final class Allocator {
             slot.confine(new RunCommand.Slots(
                     pools(demand, limits.get(job.id())),
                     own != null && own.excludes(demand.kind()),
-                    kindRule(table, job).hasAlternativeTo(demand.kind())));
+                    Optional.of(demand.kind()).filter(kindRule(table, job)::hasAlternativeTo)));
         }
     }
 
@@ -436,9 +436,7 @@ final class Allocator {
             if (slot == null || !slot.isAlive() || slot.hasReleasedWorkers()) {
                 continue;
             }
-            if (slot.takeUnfit()) {
-                known.get(job.id()).unfit().add(demand.kind());
-            }
+            slot.takeUnfit().ifPresent(known.get(job.id()).unfit()::add);
             DeviceKind next = nextKind(table, demand, running);
             if (next.equals(demand.kind())) {
                 continue;

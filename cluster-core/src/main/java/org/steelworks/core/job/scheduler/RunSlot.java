@@ -1,5 +1,6 @@
 package org.steelworks.core.job.scheduler;
 
+import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.NullUnmarked;
 import org.steelworks.core.device.DeviceKind;
@@ -42,7 +43,7 @@ final class RunSlot {
     private RunCommand.Slots slots;
     private DeviceKind foundKind;
     private boolean resumes;
-    private boolean unfit;
+    private DeviceKind unfit;
     private Reason pauseReason = Reason.NONE;
     private boolean pausing;
     private boolean released;
@@ -120,8 +121,8 @@ final class RunSlot {
             released = true;
         } else if (update instanceof RunUpdate.KindFound found) {
             foundKind = found.kind().equals(DeviceKind.ANY) ? null : found.kind();
-        } else if (update instanceof RunUpdate.Unfit) {
-            unfit = true;
+        } else if (update instanceof RunUpdate.Unfit next) {
+            unfit = next.kind();
         } else if (update instanceof RunUpdate.Assessed next) {
             trust = next.trust();
         } else if (update instanceof RunUpdate.Measured next) {
@@ -189,10 +190,10 @@ final class RunSlot {
         return foundKind;
     }
 
-    /** Returns whether the run has reported {@link RunUpdate.Unfit} since the last call. */
-    boolean takeUnfit() {
-        boolean reported = unfit;
-        unfit = false;
+    /** Returns the kind that the run has reported as {@link RunUpdate.Unfit} since the last call. */
+    Optional<DeviceKind> takeUnfit() {
+        Optional<DeviceKind> reported = Optional.ofNullable(unfit);
+        unfit = null;
         return reported;
     }
 

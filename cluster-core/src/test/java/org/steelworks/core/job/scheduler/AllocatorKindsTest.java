@@ -12,6 +12,7 @@ import static org.steelworks.core.job.scheduler.AllocatorFixture.SETTLING_MS;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.NullUnmarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,7 +61,10 @@ class AllocatorKindsTest {
     }
 
     private RunCommand slots(DeviceKind kind, boolean moves, boolean hasAlternative, int... numbers) {
-        return new RunCommand.Slots(List.of(cluster.pool(kind, UNLIMITED, numbers)), moves, hasAlternative);
+        return new RunCommand.Slots(
+                List.of(cluster.pool(kind, UNLIMITED, numbers)),
+                moves,
+                hasAlternative ? Optional.of(kind) : Optional.empty());
     }
 
     /** The pools in the run's next command. */
@@ -94,7 +98,7 @@ class AllocatorKindsTest {
         JobId job = cluster.start(training());
         cluster.nowMs += SETTLING_MS;
 
-        cluster.report(job, new RunUpdate.Unfit());
+        cluster.report(job, new RunUpdate.Unfit(H100));
         assertThat(cluster.reconcile()).containsExactly(cluster.kindChosen(job, A100), cluster.narrowed(job, 0));
         assertThat(cluster.commandsTo(job)).startsWith(new RunCommand.Pause());
 
@@ -107,6 +111,21 @@ class AllocatorKindsTest {
         cluster.reconcile();
         cluster.resume(job, false);
         assertThat(cluster.reconcile()).startsWith(cluster.kindChosen(job, H100));
+    }
+
+    /** A run repeats its report until it learns of its next kind. */
+    @Test
+    void shouldNotChargeARepeatedRefusalToTheNextKind() {
+        DeviceKind t4 = DeviceKind.ofGpu("T4", 40);
+        cluster.setSlots(t4, A100, A100, H100, H100, H100);
+        JobId job = cluster.start(training());
+        cluster.nowMs += SETTLING_MS;
+        cluster.report(job, new RunUpdate.Unfit(H100));
+        assertThat(cluster.reconcile()).startsWith(cluster.kindChosen(job, A100));
+
+        cluster.report(job, new RunUpdate.Unfit(H100));
+
+        assertThat(cluster.reconcile()).doesNotContain(cluster.kindChosen(job, t4));
     }
 
     @Test
@@ -321,7 +340,7 @@ class AllocatorKindsTest {
         JobId job = cluster.start(training());
         assertThat(cluster.allocator.waitsForTime()).isFalse();
 
-        cluster.report(job, new RunUpdate.Unfit());
+        cluster.report(job, new RunUpdate.Unfit(H100));
 
         assertThat(cluster.reconcile()).isEmpty();
         assertThat(cluster.allocator.waitsForTime()).isTrue();

@@ -11,6 +11,7 @@ import static org.steelworks.core.job.scheduler.AllocatorFixture.SETTLING_MS;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.NullUnmarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,8 +59,8 @@ class AllocatorTest {
 
         assertThat(cluster.reconcile()).containsExactly(cluster.kindChosen(job, CPU), cluster.launched(job, 1, 3));
         assertThat(cluster.commandsTo(job))
-                .containsExactly(
-                        new RunCommand.Slots(List.of(cluster.pool(CPU, Integer.MAX_VALUE, 0, 1, 2, 3)), false, false));
+                .containsExactly(new RunCommand.Slots(
+                        List.of(cluster.pool(CPU, Integer.MAX_VALUE, 0, 1, 2, 3)), false, Optional.empty()));
         assertThat(cluster.allocator.waitsForTime()).isFalse();
 
         cluster.stop(job);

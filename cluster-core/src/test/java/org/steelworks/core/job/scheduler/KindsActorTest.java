@@ -290,13 +290,13 @@ class KindsActorTest {
         start(T4);
         JobId job = submit("");
         Launch first = awaitSlots(job, T4, 1);
-        assertThat(first.slots.hasAlternative()).isFalse();
+        assertThat(first.slots.replaceableKind()).isEmpty();
         addSlot(A100);
-        eventually(() -> assertThat(first.slots.hasAlternative()).isTrue());
+        eventually(() -> assertThat(first.slots.replaceableKind()).contains(T4));
 
-        first.report(new RunUpdate.Unfit());
+        first.report(new RunUpdate.Unfit(T4));
 
-        assertThat(awaitSlots(job, A100, 1).slots.hasAlternative()).isFalse();
+        assertThat(awaitSlots(job, A100, 1).slots.replaceableKind()).isEmpty();
     }
 
     @Test

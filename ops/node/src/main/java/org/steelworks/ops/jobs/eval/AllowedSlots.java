@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -22,8 +23,8 @@ sealed interface AllowedSlots {
      */
     Map<ActorRef<Order>, List<Integer>> byHost(Set<ActorRef<Order>> hosts, Predicate<DeviceKind> wants);
 
-    /** Whether the scheduler has other slots for the job if all of these refuse it. */
-    boolean hasAlternative();
+    /** See {@link RunCommand.Slots#replaceableKind}. */
+    Optional<DeviceKind> replaceableKind();
 
     /** No scheduler has sent {@link RunCommand.Slots} yet, so the job may use every slot of every host. */
     record All() implements AllowedSlots {
@@ -33,8 +34,8 @@ sealed interface AllowedSlots {
         }
 
         @Override
-        public boolean hasAlternative() {
-            return false;
+        public Optional<DeviceKind> replaceableKind() {
+            return Optional.empty();
         }
     }
 
@@ -57,8 +58,8 @@ sealed interface AllowedSlots {
         }
 
         @Override
-        public boolean hasAlternative() {
-            return slots.hasAlternative();
+        public Optional<DeviceKind> replaceableKind() {
+            return slots.replaceableKind();
         }
     }
 }

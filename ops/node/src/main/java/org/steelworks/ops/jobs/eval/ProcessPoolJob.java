@@ -329,10 +329,10 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         if (refusal.isNew()) {
             emit(eventPrefix + "_refused", process.node(), reason);
         }
-        if (work.pool().allHostsRefused() && slots.hasAlternative()) {
-            request.replyTo().tell(new RunUpdate.Unfit());
-        } else if (work.pool().allHostsRefused()) {
-            onNoUsableNode(reason);
+        if (work.pool().allHostsRefused()) {
+            slots.replaceableKind()
+                    .ifPresentOrElse(
+                            kind -> request.replyTo().tell(new RunUpdate.Unfit(kind)), () -> onNoUsableNode(reason));
         }
     }
 

@@ -5,6 +5,7 @@ import java.time.Clock;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -99,7 +100,7 @@ public final class ReportedRun extends AbstractBehavior<Object> {
                             "job " + request.job() + " has trained its last step: fork it to train on other data")));
         } else if (command instanceof RunCommand.Slots slots) {
             // The report must not move the job to another kind of device.
-            child.tell(new RunCommand.Slots(slots.pools(), false, false));
+            child.tell(new RunCommand.Slots(slots.pools(), false, Optional.empty()));
         } else if (command instanceof RunCommand.Scale scale) {
             child.tell(new RunCommand.Scale(Math.min(1, scale.workers())));
         } else {
