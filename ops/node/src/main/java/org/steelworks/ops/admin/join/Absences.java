@@ -2,6 +2,7 @@ package org.steelworks.ops.admin.join;
 
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +34,11 @@ final class Absences {
     private final Set<Long> heard = ConcurrentHashMap.newKeySet();
     /** The time from which each machine's absence counts, by number. */
     private Map<Long, Long> sinceMs = Map.of();
+    /**
+     * The absent machines during whose absence a run has waited. Such a run may need their state. It shows no wait while it
+     * finds that out, so a machine stays here until it returns.
+     */
+    private final Set<Long> missedByRun = new HashSet<>();
 
     private boolean watching;
     private long lastUpdateMs;
@@ -74,15 +80,21 @@ final class Absences {
             long since = uninterrupted ? before.getOrDefault(machine.number(), nowMs) : nowMs + OUTAGE_GRACE_MS;
             boolean present = members.contains(machine.name()) || inContact.contains(machine.number());
             sinceMs.put(machine.number(), present ? nowMs : since);
+            if (present) {
+                missedByRun.remove(machine.number());
+            } else if (attendance.get().runWaits()) {
+                missedByRun.add(machine.number());
+            }
         }
+        missedByRun.retainAll(sinceMs.keySet());
         return machines.stream()
                 .filter(machine -> isDue(machine, nowMs - sinceMs.get(machine.number()), attendance.get()))
                 .toList();
     }
 
-    private static boolean isDue(EphemeralMachine machine, long awayMs, Attendance attendance) {
-        // A run without workers does not know yet whose state it will need.
-        long allowedMs = Math.max(1000 * machine.dismissAfterSeconds(), attendance.runWaits() ? HOLDER_WAIT_MS : 0);
+    private boolean isDue(EphemeralMachine machine, long awayMs, Attendance attendance) {
+        long allowedMs = Math.max(
+                1000 * machine.dismissAfterSeconds(), missedByRun.contains(machine.number()) ? HOLDER_WAIT_MS : 0);
         return awayMs >= allowedMs && !attendance.awaited().contains(machine.name());
     }
 

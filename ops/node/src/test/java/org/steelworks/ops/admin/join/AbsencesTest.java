@@ -76,4 +76,16 @@ class AbsencesTest {
                 .isEqualTo(NEVER);
         assertThat(dismissedAfter(members(SELF))).isEqualTo(1);
     }
+
+    /** When a new worker joins, the run shows no wait until it has found out whose state it lacks. */
+    @Test
+    void shouldKeepTheLongerTimeUntilTheMachineReturns() {
+        dismissedAfter(members(SELF, POD));
+        absences.update(MACHINES, () -> Optional.of(new Attendance(List.of(SELF), true, Set.of())), 1000, nowMs);
+
+        assertThat(dismissedAfter(members(SELF))).isEqualTo(120);
+
+        dismissedAfter(members(SELF, POD));
+        assertThat(dismissedAfter(members(SELF))).isEqualTo(10);
+    }
 }
