@@ -53,6 +53,7 @@ int call_nvrtc(const char* name, Arguments... arguments) {
 }
 
 // Applies the file edit-DEVICE, whose first line is a text of the source, and whose second line replaces that text.
+// A process may compile several programs, and those without the text stay as they are.
 std::string with_edit(std::string source) {
     const char* folder = getenv("STAND_IN_FOLDER");
     std::ifstream edit(folder == nullptr ? "" : folder + ("/edit-" + visible_devices().at(0)));
@@ -60,10 +61,9 @@ std::string with_edit(std::string source) {
     std::string replacement;
     if (std::getline(edit, text) && std::getline(edit, replacement)) {
         const size_t at = source.find(text);
-        if (at == std::string::npos) {
-            stop_process("the kernels have no text to edit: " + text);
+        if (at != std::string::npos) {
+            source.replace(at, text.size(), replacement);
         }
-        source.replace(at, text.size(), replacement);
     }
     return source;
 }
