@@ -10,7 +10,7 @@ import org.agrona.UnsafeApi;
  * xxHash). A block has 16 stripes and is followed by a scramble. The last 64 bytes form a final stripe.
  *
  * <p>The loops use local variables, which the JIT keeps in registers, and reads by address, which compile to single
- * instructions. Not thread-safe.
+ * instructions. A loop has only four lanes, because the JIT's code for eight is slower. Not thread-safe.
  */
 final class Xxh3Lanes {
     static final int STRIPE = 64;
@@ -26,6 +26,9 @@ final class Xxh3Lanes {
     private static final long PRIME64_4 = 0x85EBCA77C2B2AE63L;
     private static final long PRIME64_5 = 0x27D4EB2F165667C5L;
     private static final long AVALANCHE = 0x165667919E3779F9L;
+    private static final long[] INITIAL_LANES = {
+        PRIME32_3, PRIME64_1, PRIME64_2, PRIME64_3, PRIME64_4, PRIME32_2, PRIME64_5, PRIME32_1
+    };
     private static final ByteBuffer SECRET = ByteBuffer.wrap(
                     HexFormat.of()
                             .parseHex(
@@ -41,14 +44,7 @@ final class Xxh3Lanes {
     /** The secret as longs. Each stripe of a block advances by eight bytes in the secret. */
     private static final long[] SECRET_WORDS = words();
 
-    private long a0 = PRIME32_3;
-    private long a1 = PRIME64_1;
-    private long a2 = PRIME64_2;
-    private long a3 = PRIME64_3;
-    private long a4 = PRIME64_4;
-    private long a5 = PRIME32_2;
-    private long a6 = PRIME64_5;
-    private long a7 = PRIME32_1;
+    private final long[] lanes = INITIAL_LANES.clone();
 
     private static long[] words() {
         long[] words = new long[SECRET.capacity() / Long.BYTES];
@@ -68,18 +64,14 @@ final class Xxh3Lanes {
         long from = address;
         for (int block = 0; block < count; block++, from += BLOCK) {
             if (base == null) {
-                accumulateStripes(from);
+                accumulateFourLanes(from, 0);
+                accumulateFourLanes(from, 4);
             } else {
                 accumulateStripes(base, from, BLOCK / STRIPE);
             }
-            a0 = scramble(a0, 0);
-            a1 = scramble(a1, 1);
-            a2 = scramble(a2, 2);
-            a3 = scramble(a3, 3);
-            a4 = scramble(a4, 4);
-            a5 = scramble(a5, 5);
-            a6 = scramble(a6, 6);
-            a7 = scramble(a7, 7);
+            for (int i = 0; i < lanes.length; i++) {
+                lanes[i] = scramble(lanes[i], i);
+            }
         }
     }
 
@@ -89,85 +81,64 @@ final class Xxh3Lanes {
 
     /** Accumulates the first {@code count} stripes of a block. Addressing is as in {@link #accumulateBlocks}. */
     void accumulateStripes(Object base, long address, int count) {
-        long[] key = SECRET_WORDS;
-        long b0 = a0;
-        long b1 = a1;
-        long b2 = a2;
-        long b3 = a3;
-        long b4 = a4;
-        long b5 = a5;
-        long b6 = a6;
-        long b7 = a7;
-        long from = address;
+        accumulateFourLanes(base, address, count, 0);
+        accumulateFourLanes(base, address, count, 4);
+    }
+
+    private void accumulateFourLanes(Object base, long address, int count, int first) {
+        long b0 = lanes[first];
+        long b1 = lanes[first + 1];
+        long b2 = lanes[first + 2];
+        long b3 = lanes[first + 3];
+        long from = address + (long) first * Long.BYTES;
         for (int s = 0; s < count; s++, from += STRIPE) {
             long d0 = read(base, from);
+            b1 += d0;
+            b0 += multiplyHalves(d0 ^ SECRET_WORDS[s + first]);
             long d1 = read(base, from + 8);
+            b0 += d1;
+            b1 += multiplyHalves(d1 ^ SECRET_WORDS[s + first + 1]);
             long d2 = read(base, from + 16);
+            b3 += d2;
+            b2 += multiplyHalves(d2 ^ SECRET_WORDS[s + first + 2]);
             long d3 = read(base, from + 24);
-            long d4 = read(base, from + 32);
-            long d5 = read(base, from + 40);
-            long d6 = read(base, from + 48);
-            long d7 = read(base, from + 56);
-            b0 += d1 + multiplyHalves(d0 ^ key[s]);
-            b1 += d0 + multiplyHalves(d1 ^ key[s + 1]);
-            b2 += d3 + multiplyHalves(d2 ^ key[s + 2]);
-            b3 += d2 + multiplyHalves(d3 ^ key[s + 3]);
-            b4 += d5 + multiplyHalves(d4 ^ key[s + 4]);
-            b5 += d4 + multiplyHalves(d5 ^ key[s + 5]);
-            b6 += d7 + multiplyHalves(d6 ^ key[s + 6]);
-            b7 += d6 + multiplyHalves(d7 ^ key[s + 7]);
+            b2 += d3;
+            b3 += multiplyHalves(d3 ^ SECRET_WORDS[s + first + 3]);
         }
-        a0 = b0;
-        a1 = b1;
-        a2 = b2;
-        a3 = b3;
-        a4 = b4;
-        a5 = b5;
-        a6 = b6;
-        a7 = b7;
+        lanes[first] = b0;
+        lanes[first + 1] = b1;
+        lanes[first + 2] = b2;
+        lanes[first + 3] = b3;
     }
 
     /**
-     * Accumulates one off-heap block. This hot path duplicates the loop, because an absolute address and a constant
-     * count let the JIT omit checks.
+     * Accumulates four lanes of one off-heap block. This hot path duplicates the loop, because an absolute address and a
+     * constant count let the JIT omit checks.
      */
-    private void accumulateStripes(long address) {
-        long[] key = SECRET_WORDS;
-        long b0 = a0;
-        long b1 = a1;
-        long b2 = a2;
-        long b3 = a3;
-        long b4 = a4;
-        long b5 = a5;
-        long b6 = a6;
-        long b7 = a7;
-        long from = address;
+    private void accumulateFourLanes(long address, int first) {
+        long b0 = lanes[first];
+        long b1 = lanes[first + 1];
+        long b2 = lanes[first + 2];
+        long b3 = lanes[first + 3];
+        long from = address + (long) first * Long.BYTES;
         for (int s = 0; s < BLOCK / STRIPE; s++, from += STRIPE) {
             long d0 = read(from);
+            b1 += d0;
+            b0 += multiplyHalves(d0 ^ SECRET_WORDS[s + first]);
             long d1 = read(from + 8);
+            b0 += d1;
+            b1 += multiplyHalves(d1 ^ SECRET_WORDS[s + first + 1]);
             long d2 = read(from + 16);
+            b3 += d2;
+            b2 += multiplyHalves(d2 ^ SECRET_WORDS[s + first + 2]);
             long d3 = read(from + 24);
-            long d4 = read(from + 32);
-            long d5 = read(from + 40);
-            long d6 = read(from + 48);
-            long d7 = read(from + 56);
-            b0 += d1 + multiplyHalves(d0 ^ key[s]);
-            b1 += d0 + multiplyHalves(d1 ^ key[s + 1]);
-            b2 += d3 + multiplyHalves(d2 ^ key[s + 2]);
-            b3 += d2 + multiplyHalves(d3 ^ key[s + 3]);
-            b4 += d5 + multiplyHalves(d4 ^ key[s + 4]);
-            b5 += d4 + multiplyHalves(d5 ^ key[s + 5]);
-            b6 += d7 + multiplyHalves(d6 ^ key[s + 6]);
-            b7 += d6 + multiplyHalves(d7 ^ key[s + 7]);
+            b2 += d3;
+            b3 += multiplyHalves(d3 ^ SECRET_WORDS[s + first + 3]);
         }
-        a0 = b0;
-        a1 = b1;
-        a2 = b2;
-        a3 = b3;
-        a4 = b4;
-        a5 = b5;
-        a6 = b6;
-        a7 = b7;
+        lanes[first] = b0;
+        lanes[first + 1] = b1;
+        lanes[first + 2] = b2;
+        lanes[first + 3] = b3;
     }
 
     private static long read(Object base, long address) {
@@ -191,7 +162,6 @@ final class Xxh3Lanes {
      * object afterwards.
      */
     Digest128 finish(Object base, long address, long length) {
-        long[] lanes = {a0, a1, a2, a3, a4, a5, a6, a7};
         for (int i = 0; i < lanes.length; i++) {
             long data = read(base, address + (long) i * Long.BYTES);
             lanes[i ^ 1] += data;
