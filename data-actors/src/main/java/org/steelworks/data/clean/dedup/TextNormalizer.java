@@ -6,6 +6,10 @@ import org.steelworks.text.PythonText;
 
 /** Normalizes a text before its signature is computed. Equal instances normalize identically. */
 public final class TextNormalizer {
+    /** Matches a quotation or an escape in a regular expression. Group 1 is set for a word boundary or its negation. */
+    private static final Pattern ESCAPE =
+            Pattern.compile("\\\\(?:Q.*?(?:\\\\E|\\z)|c.|(b(?!\\{g})|B)|.)", Pattern.DOTALL);
+
     private final boolean lowercase;
     private final Pattern ignored;
 
@@ -16,11 +20,18 @@ public final class TextNormalizer {
     public TextNormalizer(boolean lowercase, String ignorePattern) {
         this.lowercase = lowercase;
         try {
-            ignored = Pattern.compile(ignorePattern);
+            // Compiling the original first gives an error the position that the user sees.
+            ignored = withUnicodeBoundaries(Pattern.compile(ignorePattern));
         } catch (PatternSyntaxException e) {
             throw new IllegalArgumentException("ignore_pattern \"" + ignorePattern
                     + "\" is not a valid regular expression: " + e.getDescription() + " at index " + e.getIndex());
         }
+    }
+
+    /** Java's own word boundaries know only ASCII letters, unlike those of Data-Juicer and of release 0.4.0. */
+    private static Pattern withUnicodeBoundaries(Pattern pattern) {
+        return Pattern.compile(
+                ESCAPE.matcher(pattern.pattern()).replaceAll(escape -> escape.group(1) == null ? "$0" : "(?U:$0)"));
     }
 
     String normalize(String text) {
