@@ -135,6 +135,7 @@ class ColumnRolesTest {
             question,body,answer | @6,<the cart took all the flour to the barn//the rain fell on the old stone bridge>,~ | question body | answer
             question,worked,answer | @9,@20 which leaves #7 sacks,#7 | question | answer
             worked,question,answer | @20 so that is #7,@9,#7 | question | answer
+            worked,question,answer | @20 soñar con #7,@9,#7 | worked question | answer
             question,answer,why | @9,<yes/no>,<Yes/No>. @20 | question | answer
             question,draft,answer | @9,Let me think. @30,@12 | question | answer
             question,expr,answer | @9,( # + 3 ) * 2 - 1,~ | question | answer

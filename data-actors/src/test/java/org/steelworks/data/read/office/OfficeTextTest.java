@@ -77,6 +77,23 @@ class OfficeTextTest {
     }
 
     @Test
+    void shouldNotTakeTheStartOfALongerNameForAKeyword() throws IOException {
+        Path epub = zip(
+                "META-INF/container.xml",
+                CONTAINER,
+                "b/p.opf",
+                "<package><manifest><item id='a' href='a.xhtml' properties='navío'/></manifest>"
+                        + "<spine><itemref idref='a'/></spine></package>",
+                "b/a.xhtml",
+                "<p><styleé><![CDATA[a<b>]]></styleé>");
+        Path rtf = Files.writeString(
+                folder.resolve("a.rtf"), "{\\rtf1\\ansi\\pard Iron {\\deletedé ore}\\par}", ISO_8859_1);
+
+        assertThat(OfficeText.extract(epub, () -> {}).text()).isEqualTo("a<b>");
+        assertThat(OfficeText.extract(rtf, () -> {}).text()).isEqualTo("Iron é ore");
+    }
+
+    @Test
     void shouldReportAMissingChapterAndRefuseEncryptedOnes() throws IOException {
         assertThat(OfficeText.extract(writeEpub("other", ""), () -> {}).warnings())
                 .containsExactly("its part t/a a.xhtml is missing; download or export the file again");
