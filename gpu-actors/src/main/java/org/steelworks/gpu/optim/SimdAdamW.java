@@ -13,8 +13,8 @@ import org.steelworks.gpu.tensor.VectorApi;
 /**
  * {@link AdamWPass} with the Vector API. Each lane makes the operations of the scalar form, so the bits are equal.
  *
- * <p>The API's methods for native memory differ between JDK versions, so each block is copied to arrays and back. A
- * block is short, so that the CPU prefetches the next one while it computes.
+ * <p>Each block is copied to arrays and back. A block is short, so that the CPU prefetches the next one while it
+ * computes.
  */
 final class SimdAdamW implements AdamWPass {
 

@@ -9,9 +9,8 @@ import org.agrona.UnsafeApi;
 /**
  * A block of bf16 values that fits in the L1 cache. Not thread-safe.
  *
- * <p>Java 17 vectorizes only loops over arrays of one element type. The values are therefore held in pairs as 32-bit
- * words, and each operation is split into several such loops. A memory copy between an int array and a float array
- * replaces {@link Float#intBitsToFloat}.
+ * <p>The values are held in pairs as 32-bit words. Each operation is split into loops over arrays of one element type,
+ * which the JIT vectorizes. A memory copy between an int array and a float array replaces {@link Float#intBitsToFloat}.
  */
 final class Bfloat16Block {
     /** Squares are added block by block, so the bits of the gradient norm depend on this size. */
