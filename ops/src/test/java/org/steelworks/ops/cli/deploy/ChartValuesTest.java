@@ -52,7 +52,7 @@ class ChartValuesTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
                     --set image=                                       | /image
                     --set worker.replicas=3                            | 'worker' not allowed
                     --set control.replicas=3                           | 'replicas' not allowed
