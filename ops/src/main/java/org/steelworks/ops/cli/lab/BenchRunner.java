@@ -112,7 +112,7 @@ final class BenchRunner {
         try (TemporaryFolder folder = TemporaryFolder.create()) {
             String version = torch == null ? null : torch.version(folder.path());
             ObjectNode report = measurement.run(folder.path());
-            report.set("machine", BenchMachine.read(home()).toJson());
+            report.set("machine", BenchMachine.read().toJson());
             if (version != null) {
                 report.put("torch", version);
             }

@@ -48,6 +48,9 @@ class BenchCommandTest {
         assertThat(report.path("steel").path("bytes").asLong()).isBetween(stateBytes, stateBytes + 4096);
         assertThat(report.path("steel").path("seconds_range").size()).isEqualTo(2);
         assertThat(report.path("machine").path("cores").asInt()).isPositive();
+        JsonNode version =
+                new ObjectMapper().readTree(CliRun.of("version", "--json").out());
+        assertThat(report.path("machine").path("commit")).isEqualTo(version.required("commit"));
         assertThat(run.err()).contains("pair 3 of 3");
     }
 
