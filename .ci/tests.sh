@@ -320,23 +320,54 @@ check_format() {
     [ "$result" -eq 0 ]
 }
 
-# Many tests wait more than they compute, so the checks run beside them. Ctrl-C ends both sides of a pipeline, but it
-# would not end a background job.
+# The simulations only compute, and no clock limits them. They can therefore wait until other tests leave a core idle.
+simulations='org/steelworks/core/**/*SimulationTest.java'
+
+# Many tests wait more than they compute, so the checks and the simulations run beside them. Ctrl-C ends both sides of a
+# pipeline, but it would not end a background job.
 tests_and_checks() {
     echo "steel test: the format check, lint and Error Prone run beside the tests (log: $state/checks.log)"
+    case " $* " in
+        *" -Dtest="* | *" -pl "* | *" --projects "*) deferred= ;;
+        *)
+            deferred=$simulations
+            echo "steel test: the simulations follow those checks (log: $state/simulations.log)"
+            ;;
+    esac
     echo 1 >"$state/checks.status"
+    : >"$state/simulations.log"
     {
-        if static_checks "$@" >"$state/checks.log" 2>&1; then
-            echo 0 >"$state/checks.status"
-        else
+        status=0
+        if ! static_checks "$@" >"$state/checks.log" 2>&1; then
+            status=1
             echo "steel test: a check failed, see $state/checks.log. The tests continue." >&2
         fi
+        if [ -n "$deferred" ] && ! deferred_simulations "$@" >/dev/null; then
+            status=1
+            echo "steel test: a simulation failed, see $state/simulations.log. The tests continue." >&2
+        fi
+        echo "$status" >"$state/checks.status"
     } | {
+        # The property replaces Surefire's default, which excludes nested classes.
+        [ -z "$deferred" ] || set -- "-Dsurefire.excludes=$deferred,**/*\$*" "$@"
         maven_tests -Dsteel.test.forks=2 "$@" test </dev/null
         exit "$result"
     } || result=$?
+    tee -a "$log" <"$state/simulations.log"
     cat "$state/checks.log"
     [ "$(cat "$state/checks.status")" -eq 0 ] || result=1
+}
+
+# Writes no class and no temporary file that the other tests use. Maven finds the modules only after the phase compile.
+deferred_simulations() (
+    log=$state/simulations.log runner=at_lowest_priority
+    maven_tests -pl cluster-core -am "-Dsurefire.includes=$simulations" -DtempDir=surefire-simulations \
+        -Dmaven.main.skip -Dmaven.resources.skip "$@" compile surefire:test
+    exit "$result"
+)
+
+at_lowest_priority() {
+    nice -n 19 "$@"
 }
 
 # Stops at the first check that fails. The three skip properties protect the classes that the tests are using.
@@ -407,8 +438,8 @@ maven_tests() {
     for argument in "$@"; do
         case $argument in -Dtest=*) selection=${argument#-Dtest=} ;; esac
     done
-    { (cd "$home" && "$runner" mvn -B -ntp -Dmaven.test.failure.ignore=true "$@" 2>&1); echo $? >"$state/test.status"; } | tee -a "$log"
-    ended=$(cat "$state/test.status")
+    { (cd "$home" && "$runner" mvn -B -ntp -Dmaven.test.failure.ignore=true "$@" 2>&1); echo $? >"$log.status"; } | tee -a "$log"
+    ended=$(cat "$log.status")
     [ "$ended" -eq 0 ] || result=$ended
     # Surefire announces failed assertions, but only counts the tests that ended with an exception or a timeout.
     grep -qE 'Tests run: .*(Failures|Errors): [1-9]|in the fork' "$log" && [ "$result" -eq 0 ] && result=1
