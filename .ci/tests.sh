@@ -275,7 +275,7 @@ Give --slice K, or give -Dtest without --long: it includes the class's long test
         ensure_venv
         "$home/.ci/openenv" || fail "OpenEnv could not be installed"
     fi
-    # C2 pays off only in the call of Maven that runs Error Prone.
+    # C2 pays off only in the calls of Maven that compile.
     given_options=${MAVEN_OPTS:-}
     export MAVEN_OPTS="-XX:TieredStopAtLevel=1 $given_options"
     mkdir -p "$state"
@@ -395,8 +395,12 @@ maven_check() {
     fi
 }
 
+# Most modules wait for the previous one, so a second core is free for C2 and the garbage collector.
 compile_tests() {
+    usual_options=$MAVEN_OPTS
+    MAVEN_OPTS=${given_options:--XX:+UseParallelGC}
     maven_tests -T 1C "$@" test-compile
+    MAVEN_OPTS=$usual_options
     [ "$result" -eq 0 ]
 }
 
