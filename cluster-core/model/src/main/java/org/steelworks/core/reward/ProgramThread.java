@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  */
 record ProgramThread(Path task, Activity activity) {
     enum Activity {
-        /** It computes, or is ending. */
+        /** It computes, waits for the disk or for a child to start, or is ending. */
         RUNNING,
         /** It is blocked in a read of the program's input. */
         READS_INPUT,
@@ -50,12 +50,15 @@ record ProgramThread(Path task, Activity activity) {
     /** @param inputPipe the {@link #target} of the program's standard input */
     static ProgramThread at(Path task, String inputPipe) {
         // "running", or the number of the blocking call and its arguments in hexadecimal
-        String[] call = text(task.resolve("syscall")).strip().split(" ");
+        String line = text(task.resolve("syscall"));
+        String[] call = line.strip().split(" ");
         if (call[0].equals("running")) {
             return new ProgramThread(task, Activity.RUNNING);
         }
         if (call.length > 4) {
-            return new ProgramThread(task, HAS_KNOWN_CALLS ? blockedIn(call, task, inputPipe) : Activity.UNKNOWN);
+            Activity activity = HAS_KNOWN_CALLS ? blockedIn(call, task, inputPipe) : Activity.UNKNOWN;
+            return new ProgramThread(
+                    task, activity == Activity.UNKNOWN && isWorking(task, line) ? Activity.RUNNING : activity);
         }
         String state = status(task, "State");
         return new ProgramThread(
@@ -153,6 +156,19 @@ record ProgramThread(Path task, Activity activity) {
             return Activity.PASSIVE;
         }
         return NANOSLEEP.contains(call[0]) ? Activity.SLEEPS : Activity.UNKNOWN;
+    }
+
+    /**
+     * Whether a thread that was seen in a call is in an uninterruptible wait, or has left that call. A wait for input is
+     * always interruptible.
+     *
+     * @param call the earlier content of the thread's file {@code syscall}
+     */
+    private static boolean isWorking(Path task, String call) {
+        String state = status(task, "State");
+        return state.startsWith("D")
+                || state.startsWith("R")
+                || !text(task.resolve("syscall")).equals(call);
     }
 
     private static long argument(String[] call, int position) {
