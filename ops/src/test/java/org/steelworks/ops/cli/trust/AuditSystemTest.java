@@ -14,6 +14,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -41,14 +42,16 @@ class AuditSystemTest {
     private static FaultyDevices devices;
     private static NodeProcesses nodes;
 
-    @TempDir
-    Path dir;
+    /** Deleted only after the node has ended, because the node writes the last plots of a job after the job's end. */
+    private static Path testFolders;
 
+    private Path dir;
     private TrainedRun run;
     private String job;
 
     @BeforeAll
     static void startNode(@TempDir Path shared) throws Exception {
+        testFolders = shared;
         devices = FaultyDevices.build(shared.resolve("devices"));
         nodes = new NodeProcesses(shared.resolve("nodes"), devices.environment());
         start();
@@ -57,6 +60,11 @@ class AuditSystemTest {
 
     private static void start() throws IOException {
         nodes.start(NodeProcesses.CONTROL, "control, data, gpu", "worker.slots = 3");
+    }
+
+    @BeforeEach
+    void createFolder() throws IOException {
+        dir = Files.createTempDirectory(testFolders, "test");
     }
 
     @AfterEach
