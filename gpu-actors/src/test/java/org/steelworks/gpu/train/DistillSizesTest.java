@@ -141,9 +141,7 @@ class DistillSizesTest {
 
         withRun(setup(lesson, RunKind.SFT, 0), run -> {
             for (int targets : new int[] {1, 2, 15, 16, 17, 33, ROW - 1}) {
-                // A lone key has no gradient, and this model's kernels give rounding errors instead of zeros.
-                int prompt = targets == 1 && lesson == Lesson.CAPPED_LOGITS_OF_BOTH_MODELS ? 2 : 1;
-                List<int[]> alone = List.of(example(prompt, targets));
+                List<int[]> alone = List.of(example(1, targets));
                 run.check(targets + " targets", Examples.padded(ROW, alone), alone);
             }
             run.check("shared prefix", Examples.padded(ROW, shared), shared);
