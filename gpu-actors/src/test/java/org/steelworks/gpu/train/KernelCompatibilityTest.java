@@ -209,11 +209,14 @@ class KernelCompatibilityTest {
                 TrainingKernels.of(setup.model(), setup.objective(), setup.arithmetic(), setup.sequenceLength()));
         kernels.add("cpu_capability");
         KernelSource all = KernelLibrary.kernelSource();
+        Map<String, String> used = all.kernels(kernels);
+        Map<String, Integer> callees = used.keySet().stream()
+                .collect(Collectors.toMap(
+                        name -> name, name -> all.kernels(List.of(name)).size()));
         // callees must be defined first, and they have fewer transitive callees than their callers
-        String text = all.kernels(kernels).entrySet().stream()
-                .sorted(Comparator.comparingInt(
-                        kernel -> all.kernels(List.of(kernel.getKey())).size()))
-                .map(Map.Entry::getValue)
+        String text = used.keySet().stream()
+                .sorted(Comparator.comparing(callees::get))
+                .map(used::get)
                 .collect(Collectors.joining());
         return KernelSource.of(Map.of("named.ts", text));
     }
@@ -230,8 +233,7 @@ class KernelCompatibilityTest {
     }
 
     private static List<Object> train(KernelSource kernels, RunSetup setup) throws Exception {
-        try (KernelLibrary library = KernelLibrary.open(Placement.HOST, kernels)) {
-            return SeparateDeviceMemoryTest.train(library, library, setup);
-        }
+        KernelLibrary library = OnDevice.withKernels(kernels);
+        return SeparateDeviceMemoryTest.train(library, library, setup);
     }
 }

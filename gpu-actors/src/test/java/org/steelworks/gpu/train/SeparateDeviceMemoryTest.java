@@ -32,7 +32,6 @@ import org.steelworks.gpu.fixture.InMemoryWeights;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.kernel.KernelLibrary;
-import org.steelworks.gpu.tensor.Placement;
 
 /** Tests that training on a CPU with separate device memory is bit-identical to training directly in host memory. */
 class SeparateDeviceMemoryTest {
@@ -88,9 +87,13 @@ class SeparateDeviceMemoryTest {
     void shouldReuseHostGradientBuffersWhenTheLeafRangeChanges() {
         RunSetup setup = setup("raw_raw_gqa2", TrainSpec.Precision.FP32);
         OnDevice.run(host -> {
-            try (KernelLibrary separate = KernelLibrary.open(Placement.HOST_APART);
-                    RunDevice device = new RunDevice(
-                            host, separate, setup, InMemoryWeights.of(setup), BufferSource.PRIVATE, null)) {
+            try (RunDevice device = new RunDevice(
+                    host,
+                    OnDevice.withSeparateMemory(),
+                    setup,
+                    InMemoryWeights.of(setup),
+                    BufferSource.PRIVATE,
+                    null)) {
                 Set<Long> addresses = new HashSet<>();
                 for (int step = 1; step <= 6; step++) {
                     device.compute(
@@ -116,9 +119,7 @@ class SeparateDeviceMemoryTest {
     private static void assertSameOnBothPlacements(RunSetup setup, Scenario scenario) {
         OnDevice.run(host -> {
             List<Object> expected = scenario.run(host, host, setup);
-            try (KernelLibrary separate = KernelLibrary.open(Placement.HOST_APART)) {
-                assertThat(scenario.run(host, separate, setup)).isEqualTo(expected);
-            }
+            assertThat(scenario.run(host, OnDevice.withSeparateMemory(), setup)).isEqualTo(expected);
         });
     }
 
