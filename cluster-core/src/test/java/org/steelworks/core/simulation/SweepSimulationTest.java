@@ -2,9 +2,9 @@ package org.steelworks.core.simulation;
 
 import org.junit.jupiter.api.Test;
 
-/** Adds a sweep with halving to the schedules of {@link ClusterSimulationTest}. {@code -Dsteel.sweeps} sets their number. */
+/** Adds a sweep with halving to the schedules of {@link ClusterSimulationTest}. It takes the same properties. */
 class SweepSimulationTest {
-    private static final int SCHEDULES = Integer.getInteger("steel.sweeps", 20);
+    private static final int SCHEDULES = SimCoverage.schedules(6);
 
     @Test
     void shouldKeepTheSamePointsAmidFaultsAndRequests() {

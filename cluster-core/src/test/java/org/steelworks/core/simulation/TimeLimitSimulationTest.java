@@ -2,9 +2,9 @@ package org.steelworks.core.simulation;
 
 import org.junit.jupiter.api.Test;
 
-/** Adds time limits to the schedules of {@link ClusterSimulationTest}. {@code -Dsteel.limits} sets their number. */
+/** Adds time limits to the schedules of {@link ClusterSimulationTest}. It takes the same properties. */
 class TimeLimitSimulationTest {
-    private static final int SCHEDULES = Integer.getInteger("steel.limits", 10);
+    private static final int SCHEDULES = SimCoverage.schedules(4);
 
     @Test
     void shouldStopAndResumeJobsAmidFaultsAndRequests() {

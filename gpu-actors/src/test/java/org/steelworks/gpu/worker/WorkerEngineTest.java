@@ -55,14 +55,7 @@ class WorkerEngineTest {
     private record Result(List<Decision> decisions, Digest128 state) {}
 
     @ParameterizedTest
-    @CsvSource({
-        "RAW, RAW, FP32, MICRO_BATCH",
-        "RAW, RAW, BF16_MIXED, TOKEN",
-        "SOFTMOE_V1, RAW, FP32, TOKEN",
-        "SOFTMOE_V1, RAW, BF16_MIXED, MICRO_BATCH",
-        "SOFTMOE_V3, SENET, FP32, MICRO_BATCH",
-        "SOFTMOE_V3, SENET, BF16_MIXED, MICRO_BATCH"
-    })
+    @MethodSource("models")
     void shouldBeBitIdenticalForAnyNumberOfWorkersAndReplicas(
             FeedForwardKind feedForward, MlpKind mlp, TrainSpec.Precision precision, TrainSpec.Loss.Normalize normalize)
             throws Exception {
@@ -76,6 +69,18 @@ class WorkerEngineTest {
                     .describedAs("%d workers, %d replicas", topology[0], topology[1])
                     .isEqualTo(baseline);
         }
+    }
+
+    /** The short form has each of these blocks, precisions and normalizations, and each number of replicas. */
+    static Stream<Arguments> models() {
+        return Stream.of(
+                        Arguments.of("RAW", "RAW", "BF16_MIXED", "TOKEN"),
+                        Arguments.of("SOFTMOE_V1", "RAW", "BF16_MIXED", "MICRO_BATCH"),
+                        Arguments.of("SOFTMOE_V3", "SENET", "FP32", "MICRO_BATCH"),
+                        Arguments.of("RAW", "RAW", "FP32", "MICRO_BATCH"),
+                        Arguments.of("SOFTMOE_V1", "RAW", "FP32", "TOKEN"),
+                        Arguments.of("SOFTMOE_V3", "SENET", "BF16_MIXED", "MICRO_BATCH"))
+                .limit(ALL ? 6 : 3);
     }
 
     /**

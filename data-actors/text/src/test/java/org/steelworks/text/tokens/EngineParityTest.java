@@ -24,10 +24,11 @@ import org.steelworks.text.bpe.WordSplit;
 
 /**
  * Compares the built-in encoder with Hugging Face tokenizers on random texts. {@code -Dsteel.fuzz.texts=N} sets the
- * number of texts per tokenizer (default {@value #TEXTS}), and {@code -Dsteel.seed=S} sets the seed.
+ * number of texts per tokenizer (default {@value #SHORT_FORM_TEXTS}), and {@code -Dsteel.seed=S} sets the seed.
  */
 class EngineParityTest {
     private static final int TEXTS = 1500;
+    private static final int SHORT_FORM_TEXTS = 500;
     private static final long SEED = Long.getLong("steel.seed", 20_240_917);
 
     private static final List<String> SNIPPETS = List.of(
@@ -362,7 +363,7 @@ class EngineParityTest {
     }
 
     private void assertParityOnRandomTexts(ObjectNode definition, List<String> extraSnippets) throws IOException {
-        assertParityOnRandomTexts(definition, extraSnippets, Integer.getInteger("steel.fuzz.texts", TEXTS));
+        assertParityOnRandomTexts(definition, extraSnippets, Integer.getInteger("steel.fuzz.texts", SHORT_FORM_TEXTS));
     }
 
     private void assertParityOnRandomTexts(ObjectNode definition, List<String> extraSnippets, int count)

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -181,7 +182,9 @@ class DownloadCommandTest {
         assertThat(out.resolve("adapter_model.safetensors")).exists();
     }
 
+    /** The short form is {@link #shouldResumeAGgufFileAndKeepAnotherModelfile}, with one type. */
     @Test
+    @Tag("long")
     void shouldEqualTheGgufExportOfEveryType() throws Exception {
         RunRequest run = submitQlora();
         Path exported = clientDir.resolveSibling("exported");

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.eval.result.ResultFiles;
@@ -102,6 +103,7 @@ class FinetuneEpisodesSystemTest {
     }
 
     @Test
+    @Tag("long")
     void shouldTrainWithSftOnSampledEpisodes() throws IOException {
         List<Path> files = EpisodeFixtures.sampleSuccesses(folder, tasks, server.url());
 
