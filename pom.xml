@@ -71,7 +71,7 @@
          tests overflow. Child processes still verify their bytecode. -->
     <steel.test.speed>-XX:+UseSerialGC -Xms768m -XX:ReservedCodeCacheSize=240m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</steel.test.speed>
     <!-- Most tests end before the second compiler has paid off, and on two cores it takes half of the processor time.
-         The long forms and the simulations of the full tier set 4. -->
+         The long forms set 4. So do the simulations and the module gpu-actors in the full tier. -->
     <steel.test.tier>1</steel.test.tier>
     <steel.test.child-tier>1</steel.test.child-tier>
     <!-- A missing path such as a/b is also a hub name: ordinary tests must not ask a hub for it. -->

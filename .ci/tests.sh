@@ -349,7 +349,7 @@ tests_and_checks() {
         echo "$status" >"$state/checks.status"
     } | {
         # The property replaces Surefire's default, which excludes nested classes.
-        [ -z "$deferred" ] || set -- "-Dsurefire.excludes=$deferred,**/*\$*" "$@"
+        [ -z "$deferred" ] || set -- "-Dsurefire.excludes=$deferred,**/*\$*" -Dsteel.test.whole "$@"
         maven_tests -Dsteel.test.forks=2 "$@" test </dev/null
         exit "$result"
     } || result=$?

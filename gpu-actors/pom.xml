@@ -56,4 +56,13 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- The plain models and the CPU decoder compute in Java. C2 pays off if one JVM runs many of their tests. -->
+      <id>whole-tier</id>
+      <activation><property><name>steel.test.whole</name></property></activation>
+      <properties><steel.test.tier>4</steel.test.tier></properties>
+    </profile>
+  </profiles>
 </project>
