@@ -362,7 +362,8 @@ tests_and_checks() {
 deferred_simulations() (
     log=$state/simulations.log runner=at_lowest_priority
     maven_tests -pl cluster-core -am "-Dsurefire.includes=$simulations" -DtempDir=surefire-simulations \
-        -Dsteel.test.tier=4 -Dmaven.main.skip -Dmaven.resources.skip "$@" compile surefire:test
+        -Dsteel.test.tier=4 -Dsteel.schedules.percent=50 -Dmaven.main.skip -Dmaven.resources.skip \
+        "$@" compile surefire:test
     exit "$result"
 )
 

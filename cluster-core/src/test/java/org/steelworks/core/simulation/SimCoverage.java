@@ -11,7 +11,7 @@ final class SimCoverage {
     /** Slices of the long tests share one seed, so each skips the schedules of the slices before it. */
     private static final long FIRST_SEED = Long.getLong("steel.seed", 0) + Long.getLong("steel.schedules.skip", 0);
 
-    /** The quick tier runs only a share of the usual schedules. */
+    /** The quick tier and a whole {@code --all} run only a share of the usual schedules. */
     private static final int PERCENT = Integer.getInteger("steel.schedules.percent", 100);
 
     private final Map<Enum<?>, Long> counts = new HashMap<>();

@@ -4,7 +4,7 @@ import org.junit.jupiter.api.Test;
 
 /** Adds a sweep with halving to the schedules of {@link ClusterSimulationTest}. It takes the same properties. */
 class SweepSimulationTest {
-    private static final int SCHEDULES = SimCoverage.schedules(6);
+    private static final int SCHEDULES = SimCoverage.schedules(12);
 
     @Test
     void shouldKeepTheSamePointsAmidFaultsAndRequests() {

@@ -4,7 +4,7 @@ import org.junit.jupiter.api.Test;
 
 /** Adds time limits to the schedules of {@link ClusterSimulationTest}. It takes the same properties. */
 class TimeLimitSimulationTest {
-    private static final int SCHEDULES = SimCoverage.schedules(4);
+    private static final int SCHEDULES = SimCoverage.schedules(8);
 
     @Test
     void shouldStopAndResumeJobsAmidFaultsAndRequests() {

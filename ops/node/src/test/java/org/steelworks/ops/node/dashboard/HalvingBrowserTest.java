@@ -26,6 +26,7 @@ import org.steelworks.ops.node.http.RunningServer;
 
 /** The pages of a sweep that has dropped a point. */
 @Timeout(300)
+@Tag("long")
 @Tag("needs-chromium")
 class HalvingBrowserTest {
     @TempDir
