@@ -25,6 +25,13 @@ final class TextNormalizerTest {
         assertThat(new TextNormalizer(false, pattern).normalize(text)).isEqualTo(expected);
     }
 
+    /** The expected texts are the results of Python's package regex, which Data-Juicer uses. */
+    @ParameterizedTest
+    @CsvSource({"का1-1-कि-2, का1--कि-", "a\u200d1-1-b\u200c2, a\u200d1--b\u200c2"})
+    void shouldCountSpacingMarksAndJoinersAsPartOfAWord(String text, String expected) {
+        assertThat(new TextNormalizer(false, "\\b\\d+\\b").normalize(text)).isEqualTo(expected);
+    }
+
     @Test
     void shouldLocateAnErrorInThePatternAsItWasWritten() {
         assertThatThrownBy(() -> new TextNormalizer(false, "\\b\\b("))
