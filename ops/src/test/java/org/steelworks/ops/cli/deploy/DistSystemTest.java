@@ -2,6 +2,8 @@ package org.steelworks.ops.cli.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -36,6 +38,18 @@ class DistSystemTest {
         assertThat(dir.resolve("installed/THIRD-PARTY-NOTICES.txt")).content().contains("pekko", "Apache License");
         assertThat(dir.resolve("installed/share/man/man1/steel-prepare.1")).isNotEmptyFile();
         assertThat(dir.resolve("installed/share/completion/steel.bash")).isNotEmptyFile();
+        assertThatBenchmarksReportTheArchivesCommit();
+    }
+
+    private void assertThatBenchmarksReportTheArchivesCommit() throws Exception {
+        // The copied checkout is no Git repository, so its archive has the commit "unknown".
+        Files.writeString(dir.resolve("installed/lib/commit"), "0123456789ab\n");
+
+        shell("installed/steel bench checkpoint --hidden 16 --layers 1 --heads 2 --intermediate 32 --experts 2"
+                + " --div 1 --vocab 64 --seq 16 --pairs 1 --json >bench.json");
+
+        JsonNode report = new ObjectMapper().readTree(dir.resolve("bench.json").toFile());
+        assertThat(report.at("/machine/commit").asText()).isEqualTo("0123456789ab");
     }
 
     private void shell(String script) throws Exception {
