@@ -10,6 +10,8 @@
 . "$home/.ci/affected-tests.sh"
 # shellcheck source=.ci/mutations.sh
 . "$home/.ci/mutations.sh"
+# shellcheck source=.ci/card-tests.sh
+. "$home/.ci/card-tests.sh"
 
 # install_package PACKAGE WHAT: installs what the tests need, as root on Debian, or names the command to type.
 install_package() {
@@ -110,6 +112,7 @@ run_tests() {
        steel test --mutations [PACKAGE] [arguments for Maven]
        steel test --long [--slice K] [arguments for Maven]
        steel test --real [arguments for Maven]
+       steel test --gpu [-Dtest=PATTERN]
        steel test --cuda [arguments for Maven]
        steel test --fault N [arguments for Maven]
 Runs the tests in .ci/quick-tests: every module, both simulations, a run with a killed worker, and the server.
@@ -126,6 +129,7 @@ They need only a JDK and Maven.
          The seed comes from the commit, unless -Dsteel.seed=N is given.
 --real   downloads SmolLM2-135M-Instruct (270 MB) and tests generation, SFT, DPO, GRPO, eval and export with it.
          Takes less than 20 minutes on 2 cores.
+--gpu    tests the GPU code on this machine'"'"'s card, with the PyTorch of steel gpu install. Without a card, it is --cuda.
 --cuda   installs PyTorch for CUDA (5 GB, once), and tests training, eval and serve on a stand-in for a GPU. It checks
          values, calls and memory, but not speed. STEEL_CUDA_VENV may name a virtual environment that has PyTorch.
 --fault  runs the tests of fault N in docs/internals/fault-tests.md.'
@@ -164,6 +168,11 @@ They need only a JDK and Maven.
                 ;;
             --real)
                 mode=real
+                shift
+                ;;
+            --gpu)
+                mode=cuda
+                ! has_card || mode=gpu
                 shift
                 ;;
             --cuda)
@@ -243,6 +252,8 @@ Give --slice K, or give -Dtest without --long: it includes the class's long test
         set -- "-Dtest=*Test$skipped" -Dsurefire.failIfNoSpecifiedTests=false \
             -Dsurefire.excludedGroups=goldens,long,real,cuda "$@"
     fi
+    [ "$mode" != gpu ] || card_tests "$@"
+    "$installed" && fail "nvidia-smi lists no GPU, and the stand-in for one needs a source checkout" 2
     need_maven
     [ "$(id -u)" -ne 0 ] || install_test_packages
     case $mode in default | quick | mutations) unmet= ;; *) unmet=$(unmet_needs) ;; esac
@@ -432,7 +443,7 @@ steel test: the larger tiers are:
   ./steel test --all          lint and all tests in their short form
   ./steel test --long         the long forms, which take hours; --slice K runs one of $(slice_count "$home/.ci/long-tests") parts
   ./steel test --real         a real pretrained model
-  ./steel test --cuda         the CUDA code, on a stand-in for a GPU
+  ./steel test --gpu          the CUDA code, on a card or else on a stand-in for one
 END
 }
 

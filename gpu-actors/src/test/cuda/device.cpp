@@ -229,10 +229,6 @@ EXPORT bool stand_in_computes() {
     return DeviceLock()->settings.computes;
 }
 
-EXPORT void stand_in_count(const char* name, double amount) {
-    DeviceLock()->counters[name] += amount;
-}
-
 EXPORT long stand_in_thread_launches() {
     return thread_launches;
 }

@@ -1,4 +1,4 @@
-// What the stand-in's driver offers to its two libraries that are loaded after libtorch.
+// What the stand-in's driver offers to operators.cpp, which is loaded after libtorch.
 #pragma once
 
 #pragma GCC visibility push(default)
@@ -14,7 +14,5 @@ long stand_in_thread_launches();
 
 // The same without the kernels that NVRTC compiled, which compute their own values.
 long stand_in_thread_library_launches();
-
-void stand_in_count(const char* name, double amount);
 }
 #pragma GCC visibility pop

@@ -176,7 +176,7 @@ thread_local long explained_launches = 0;
 
 class ComputingKernel final : public c10::OperatorKernel {
 public:
-    ComputingKernel(c10::KernelFunction original, Method how) : cuda(std::move(original)), method(how) {}
+    ComputingKernel(c10::SafeKernelFunction original, Method how) : cuda(std::move(original)), method(how) {}
 
     void operator()(const c10::OperatorHandle& op, c10::DispatchKeySet keys, Values* stack) {
         // The outermost operator's CPU form does the work of the operators that it calls.
@@ -216,7 +216,7 @@ private:
         stack.insert(stack.end(), results.begin(), results.end());
     }
 
-    c10::KernelFunction cuda;
+    c10::SafeKernelFunction cuda;
     Method method;
 };
 
@@ -243,9 +243,8 @@ extern "C" void stand_in_replace_operators() {
         const c10::OperatorHandle op = dispatcher.findOp(name).value();
         const Method method = method_of(name.name);
         if (is_computable(op, method)) {
-            // libtorch 2.7 has no public way to read a kernel. This line needs -fno-access-control.
-            const c10::KernelFunction& original = op.operatorDef_->op.lookup(c10::DispatchKeySet(DispatchKey::CUDA));
-            auto kernel = c10::KernelFunction::makeFromBoxedFunctor(std::make_unique<ComputingKernel>(original, method));
+            auto kernel = c10::KernelFunction::makeFromBoxedFunctor(
+                std::make_unique<ComputingKernel>(op.getComputedKernelForDispatchKey(DispatchKey::CUDA), method));
             registrations->push_back(
                 dispatcher.registerImpl(name, DispatchKey::CUDA, std::move(kernel), std::nullopt, nullptr, "stand-in"));
         }

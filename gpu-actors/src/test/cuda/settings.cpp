@@ -45,10 +45,10 @@ Card read_card() {
 }
 
 int read_driver_version() {
-    const std::string version = variable("STAND_IN_DRIVER", "12.6");
+    const std::string version = variable("STAND_IN_DRIVER", "13.0");
     const size_t dot = version.find('.');
     if (dot == std::string::npos || !is_number(version.substr(0, dot), 2) || !is_number(version.substr(dot + 1), 2)) {
-        stop_process("STAND_IN_DRIVER=" + version + " is invalid: give a CUDA version, such as 12.6");
+        stop_process("STAND_IN_DRIVER=" + version + " is invalid: give a CUDA version, such as 13.0");
     }
     return 1000 * std::stoi(version) + 10 * std::stoi(version.substr(dot + 1));
 }

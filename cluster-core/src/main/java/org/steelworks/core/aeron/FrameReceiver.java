@@ -12,14 +12,12 @@ import org.steelworks.core.aeron.DataPlaneCounters.Counter;
 import org.steelworks.core.frame.FrameDecoder;
 import org.steelworks.core.frame.FrameEncoder;
 import org.steelworks.core.frame.FrameKey;
-import org.steelworks.core.frame.FrameKind;
 import org.steelworks.core.frame.FrameRejection;
 import org.steelworks.core.frame.LocationFrame;
 import org.steelworks.core.frame.PartialItem;
 import org.steelworks.core.frame.ReassemblyTable;
 import org.steelworks.core.tcp.TcpSink;
 import org.steelworks.core.tcp.TcpTransport;
-import org.steelworks.core.tensor.HostTraffic;
 
 /**
  * Polls the inbox and reassembles items (whole messages, such as a gradient bucket) directly in the sink's buffers.
@@ -215,8 +213,6 @@ final class FrameReceiver {
         } else if (item.totalLength() != decoder.totalLength()) {
             return FrameRejection.CONFLICT;
         }
-        // The sender copied the chunk into the log, and this process copies it out.
-        countCopy(key, 2L * decoder.chunkLength());
         return switch (item.accept(buffer, chunkOffset, decoder.payloadOffset(), decoder.chunkLength())) {
             case PARTIAL -> {
                 if (!key.kind().urgent()) {
@@ -234,14 +230,6 @@ final class FrameReceiver {
                 yield FrameRejection.NONE;
             }
         };
-    }
-
-    private static void countCopy(FrameKey key, long bytes) {
-        if (key.kind() == FrameKind.WEIGHTS) {
-            HostTraffic.count(HostTraffic.Pass.WEIGHT_COPY, key.bucket(), 2 * bytes);
-        } else if (key.kind() == FrameKind.GRADIENT || key.kind() == FrameKind.REDUCED) {
-            HostTraffic.count(HostTraffic.Pass.GRADIENT_COPY, key.bucket(), 2 * bytes);
-        }
     }
 
     private void complete(PartialItem item) {
@@ -287,7 +275,6 @@ final class FrameReceiver {
             return FrameRejection.CONFLICT;
         }
         ByteBuffer memory = item.destination().duplicate();
-        countCopy(key, length);
         if (sharedReader.copy(location, memory.limit(memory.position() + item.totalLength()))) {
             complete(item);
             return FrameRejection.NONE;

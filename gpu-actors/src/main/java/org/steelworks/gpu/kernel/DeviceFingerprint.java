@@ -1,8 +1,6 @@
 package org.steelworks.gpu.kernel;
 
 import ai.djl.pytorch.jni.JniUtils;
-import ai.djl.pytorch.jni.LibUtils;
-import ai.djl.util.cuda.CudaUtils;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.LinkedHashMap;
@@ -12,6 +10,7 @@ import java.util.TreeSet;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceTensor;
+import org.steelworks.gpu.tensor.Libtorch;
 import org.steelworks.gpu.tensor.Placement;
 
 /**
@@ -42,8 +41,6 @@ public final class DeviceFingerprint {
             "TORCH_MKLDNN_MATMUL_MIN_DIM",
             "TORCH_MKLDNN_MATMUL_MIN_SIZE");
 
-    private static final List<String> CUDA_VARIABLES = List.of("NVIDIA_TF32_OVERRIDE", "CUBLAS_WORKSPACE_CONFIG");
-
     private DeviceFingerprint() {}
 
     /** Returns this machine's items in a fixed order. Device thread only. */
@@ -58,17 +55,19 @@ public final class DeviceFingerprint {
 
     private static Map<String, String> items(KernelLibrary library, boolean withHost) {
         Map<String, String> items = new LinkedHashMap<>();
-        items.put("libtorch", LibUtils.getVersion());
+        items.put("libtorch", Libtorch.version());
+        Libtorch.installed()
+                .ifPresent(torch -> items.put("libtorch.commit", torch.build().commit()));
         items.put("libtorch.features", String.join("+", new TreeSet<>(JniUtils.getFeatures())));
         items.put("device", library.memory().placement().device());
         if (library.memory().placement() == Placement.CUDA) {
-            items.put("cuda", CudaUtils.getCudaVersionString());
-            items.put("cuda.capability", CudaUtils.getComputeCapability(0));
+            items.put("cuda", Libtorch.installed().orElseThrow().build().cuda());
+            items.put("cuda.capability", Integer.toString(CudaDriver.capability()));
             // cuBLAS guarantees bitwise reproducibility only for the same version, GPU architecture and SM count.
             items.put("cuda.device", CudaDriver.deviceName());
             items.put("cuda.multiprocessors", Integer.toString(CudaDriver.multiprocessors()));
             items.put("cuda.cublas", CudaDriver.cublasVersion());
-            putVariables(items, CUDA_VARIABLES);
+            putVariables(items, List.of("NVIDIA_TF32_OVERRIDE"));
         }
         if (withHost) {
             putHost(items, library);

@@ -16,7 +16,6 @@ import org.steelworks.gpu.kernel.fused.FusedOperators;
 import org.steelworks.gpu.tensor.DeviceFault;
 import org.steelworks.gpu.tensor.DeviceMemory;
 import org.steelworks.gpu.tensor.DeviceTensor;
-import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.tensor.TensorScope;
 
 /** One method of the TorchScript kernel module. Device thread only. */
@@ -90,9 +89,7 @@ public final class Kernel {
                 values.add(IValue.listFrom(
                         tensorList.stream().map(DeviceTensor::array).toArray(PtNDArray[]::new)));
             }
-            Supplier<IValue> run = () -> ModuleCall.run(module, name, values.toArray(IValue[]::new));
-            Supplier<IValue> call =
-                    memory.placement() == Placement.CUDA ? () -> CublasVariable.excludingOtherThreads(run) : run;
+            Supplier<IValue> call = () -> ModuleCall.run(module, name, values.toArray(IValue[]::new));
             try (IValue result = operators == null ? call.get() : operators.during(call, IValue::close)) {
                 DeviceProgress.advance();
                 return result.toNDList(memory.manager());

@@ -5,7 +5,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.DistillSpec;
@@ -17,7 +16,6 @@ import org.steelworks.gpu.cache.KvStore;
 import org.steelworks.gpu.cache.SeparateCaches;
 import org.steelworks.gpu.cache.StateCaches;
 import org.steelworks.gpu.cache.StatePool;
-import org.steelworks.gpu.kernel.CublasVariable;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.objective.TokenObjective;
@@ -53,7 +51,6 @@ public final class SteelDecoder implements AutoCloseable {
     private final Network network;
     private final DecodingPlan decoding;
     private final KvStore kvStore;
-    private final CublasVariable cublasVariable;
 
     /**
      * @param precision the matmul precision. Master weights, gradients and the residual stream are always fp32.
@@ -87,7 +84,6 @@ public final class SteelDecoder implements AutoCloseable {
                     });
         }
         this.network = new Network(library, table, precision, arithmetic);
-        this.cublasVariable = new CublasVariable(library);
         TrainSpec.Device device = placement() == Placement.CUDA ? TrainSpec.Device.CUDA : TrainSpec.Device.CPU;
         this.decoding = new DecodingPlan(table.spec(), device, precision, cachedPositions);
         if (decoding.stacksStates() && arithmetic.batchesSpans()) {
@@ -408,7 +404,7 @@ public final class SteelDecoder implements AutoCloseable {
         }
         Cancellation cancellation = new Cancellation(cancelled);
         try (TensorScope scope = new TensorScope()) {
-            Supplier<DeviceTensor> layers = () -> forwardWithCache(
+            DeviceTensor h = forwardWithCache(
                     Arrays.copyOf(ids, rows),
                     weights,
                     caches,
@@ -416,8 +412,6 @@ public final class SteelDecoder implements AutoCloseable {
                     network.positionInfoAt(decoding.usesGeneralBlock(), positions, scope),
                     rows,
                     cancellation);
-            // The other stores keep the variable, because stored runs and evaluations need their bits.
-            DeviceTensor h = kvStore instanceof StatePool ? cublasVariable.hiddenDuring(layers) : layers.get();
             nextTokenLogits(scope.own(h), weights, out, cancellation);
         }
     }

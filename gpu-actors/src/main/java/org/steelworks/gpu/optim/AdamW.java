@@ -13,21 +13,13 @@ final class AdamW implements UpdateRule {
     }
 
     @Override
-    public long update(int[] unit, IntFunction<Optimizer.BucketState> states, Optimizer.Step step, UpdatePlan plan) {
-        long traffic = 0;
+    public void update(int[] unit, IntFunction<Optimizer.BucketState> states, Optimizer.Step step, UpdatePlan plan) {
         for (int bucket : unit) {
             Optimizer.BucketState state = states.apply(bucket);
             for (UpdatePlan.Range range : plan.ranges(bucket)) {
-                traffic += updateRange(state, range, step);
+                hostUpdate.adamW(state, range, step);
             }
         }
-        return traffic;
-    }
-
-    /** Updates one range, and returns the bytes that it read and wrote. */
-    long updateRange(Optimizer.BucketState state, UpdatePlan.Range range, Optimizer.Step step) {
-        hostUpdate.adamW(state, range, step);
-        return (long) range.length() * hostUpdate.trafficPerElement(state, step);
     }
 
     @Override

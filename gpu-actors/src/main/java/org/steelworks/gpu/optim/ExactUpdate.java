@@ -92,14 +92,6 @@ final class ExactUpdate implements HostUpdate {
     }
 
     @Override
-    public int trafficPerElement(Optimizer.BucketState state, Optimizer.Step step) {
-        // The weight and both moments are read and written.
-        return 6 * Float.BYTES
-                + (state.hasBf16Gradient() ? Short.BYTES : Float.BYTES)
-                + (state.hasBf16Weight() ? Short.BYTES : 0);
-    }
-
-    @Override
     public void close() {
         threads.close();
     }

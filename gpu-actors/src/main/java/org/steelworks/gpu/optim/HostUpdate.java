@@ -27,9 +27,6 @@ interface HostUpdate extends AutoCloseable {
             double decay,
             double rate);
 
-    /** The bytes that {@link #adamW} reads and writes for each element. */
-    int trafficPerElement(Optimizer.BucketState state, Optimizer.Step step);
-
     @Override
     void close();
 }

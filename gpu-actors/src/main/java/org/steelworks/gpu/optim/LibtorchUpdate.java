@@ -106,12 +106,5 @@ final class LibtorchUpdate implements HostUpdate {
     }
 
     @Override
-    public int trafficPerElement(Optimizer.BucketState state, Optimizer.Step step) {
-        // The kernel reads four values and writes three. Each conversion and the clipping make a pass of their own.
-        int conversions = (state.hasBf16Gradient() ? 1 : 0) + (state.hasBf16Weight() ? 1 : 0);
-        return (step.clipFactor() == 1 ? 7 : 9) * Float.BYTES + conversions * (Float.BYTES + Short.BYTES);
-    }
-
-    @Override
     public void close() {}
 }

@@ -35,7 +35,6 @@ public final class Muon implements UpdateRule {
     private final KernelLibrary compute;
     private final DeviceMemory memory;
     private final HostUpdate hostUpdate;
-    private final AdamW adamW;
     private final MuonSpec spec;
     private final boolean iteratesInBf16;
 
@@ -49,21 +48,19 @@ public final class Muon implements UpdateRule {
         this.compute = compute;
         this.memory = host.memory();
         this.hostUpdate = hostUpdate;
-        this.adamW = new AdamW(hostUpdate);
         this.spec = spec;
         this.iteratesInBf16 =
                 compute.memory().placement() == Placement.CUDA && precision == TrainSpec.Precision.BF16_MIXED;
     }
 
     @Override
-    public long update(int[] unit, IntFunction<Optimizer.BucketState> states, Optimizer.Step step, UpdatePlan plan) {
-        long traffic = 0;
+    public void update(int[] unit, IntFunction<Optimizer.BucketState> states, Optimizer.Step step, UpdatePlan plan) {
         List<Piece> matrixPieces = new ArrayList<>();
         for (int bucket : unit) {
             Optimizer.BucketState state = states.apply(bucket);
             for (UpdatePlan.Range range : plan.ranges(bucket)) {
                 if (range.matrix() == null) {
-                    traffic += adamW.updateRange(state, range, step);
+                    hostUpdate.adamW(state, range, step);
                 } else {
                     matrixPieces.add(new Piece(state, range));
                 }
@@ -75,7 +72,6 @@ public final class Muon implements UpdateRule {
         } else {
             matrixPieces.forEach(piece -> updateMatrices(List.of(piece), step));
         }
-        return traffic;
     }
 
     /** Updates pieces that together form whole matrices. */

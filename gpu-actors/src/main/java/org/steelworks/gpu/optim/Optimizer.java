@@ -96,11 +96,9 @@ public final class Optimizer implements AutoCloseable {
     /**
      * Updates the buckets of one {@linkplain org.steelworks.core.bucket.UpdateUnits unit}. The result does not depend on
      * any other unit, because workers hold different ones.
-     *
-     * @return the bytes that AdamW read and wrote
      */
-    public long update(int[] unit, IntFunction<BucketState> states, Step step, UpdatePlan plan) {
-        return rule.update(unit, states, step, plan);
+    public void update(int[] unit, IntFunction<BucketState> states, Step step, UpdatePlan plan) {
+        rule.update(unit, states, step, plan);
     }
 
     /** Runs the optimizer's device code on {@code count} fixed inputs, and digests each result. Empty if it has none. */

@@ -6,7 +6,7 @@ import org.steelworks.core.digest.Digest128;
 
 /** The algorithm of one optimizer. {@link Optimizer} chooses it, and documents the methods. */
 interface UpdateRule {
-    long update(int[] unit, IntFunction<Optimizer.BucketState> states, Optimizer.Step step, UpdatePlan plan);
+    void update(int[] unit, IntFunction<Optimizer.BucketState> states, Optimizer.Step step, UpdatePlan plan);
 
     List<Digest128> probe(UpdatePlan plan, int count);
 }

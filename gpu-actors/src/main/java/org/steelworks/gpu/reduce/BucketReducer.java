@@ -13,7 +13,6 @@ import org.steelworks.core.generation.ExchangePlan;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
-import org.steelworks.core.tensor.HostTraffic;
 import org.steelworks.gpu.tensor.PartThreads;
 
 /**
@@ -71,7 +70,7 @@ public final class BucketReducer implements AutoCloseable {
                 return Optional.empty();
             }
             Reduced result = mean(open.term(tree.root()), reduced.reductionBuffer(bucket));
-            return open.finish() ? Optional.of(result) : Optional.empty();
+            return open.isIntact() ? Optional.of(result) : Optional.empty();
         }
     }
 
@@ -92,7 +91,7 @@ public final class BucketReducer implements AutoCloseable {
                     part -> arithmetic.add(
                             part(out, part), value(total.left, part, 0), value(total.right, part, rightSlot(total, 0))),
                     part -> {});
-            return open.finish();
+            return open.isIntact();
         }
     }
 
@@ -198,9 +197,8 @@ public final class BucketReducer implements AutoCloseable {
             return tree.sum(node, terms, (left, right) -> new Term(null, left, right));
         }
 
-        /** Counts the memory traffic of the sum, and returns whether every root stayed valid. */
-        boolean finish() {
-            HostTraffic.count(HostTraffic.Pass.SUM, bucket, (terms.size() + 1L) * roots.bytesOf(bucket));
+        /** Whether every root stayed valid. */
+        boolean isIntact() {
             return views.stream().allMatch(RemoteItem.View::intact);
         }
 

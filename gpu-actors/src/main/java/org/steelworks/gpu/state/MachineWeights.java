@@ -1,13 +1,11 @@
 package org.steelworks.gpu.state;
 
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import org.steelworks.core.aeron.GroupMemory;
 import org.steelworks.core.bucket.Bucket;
-import org.steelworks.core.tensor.HostTraffic;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.PinnedMemory;
 import org.steelworks.gpu.tensor.Placement;
@@ -68,9 +66,7 @@ public final class MachineWeights implements AutoCloseable {
 
     /** Copies a bucket from this worker's own compute weights. Agent thread only. */
     public void write(int bucket) {
-        ByteBuffer weights = own.computeWeight(bucket);
-        HostTraffic.count(HostTraffic.Pass.WEIGHT_COPY, bucket, 2L * weights.remaining());
-        vectors.bytes(own.buckets().bucket(bucket)).put(weights);
+        vectors.bytes(own.buckets().bucket(bucket)).put(own.computeWeight(bucket));
     }
 
     /** Returns the weights, which the first call pins. Device thread only. */

@@ -5,7 +5,6 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
 import org.steelworks.core.tensor.BufferSource;
-import org.steelworks.core.tensor.HostTraffic;
 
 /**
  * Copies of compute weights in shared memory, from which the other workers of this machine read them. A worker has a copy only of the
@@ -52,7 +51,6 @@ public final class SharedWeights {
             ByteBuffer bytes = copy == null ? source.allocate(weights.remaining()) : copy.bytes;
             source.invalidate(bytes);
             bytes.put(0, weights, weights.position(), weights.remaining());
-            HostTraffic.count(HostTraffic.Pass.WEIGHT_COPY, bucket, 2L * weights.remaining());
             copy = new Copy(bytes, step);
             copies.put(bucket, copy);
         }

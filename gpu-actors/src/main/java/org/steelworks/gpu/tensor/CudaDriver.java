@@ -21,8 +21,6 @@ public final class CudaDriver {
     static final int DEVICE_UNAVAILABLE = 46;
 
     private static final String DRIVER = "libcuda.so.1";
-    /** libtorch has loaded it already. */
-    private static final String CUBLAS = "libcublas.so.12";
 
     // Values of CUdevice_attribute.
     private static final int MULTIPROCESSORS = 16;
@@ -51,13 +49,6 @@ public final class CudaDriver {
         callChecked("cuInit", 0);
         callChecked("cuDeviceGetCount", (Object) count);
         return count[0];
-    }
-
-    /** The compute capabilities of the visible GPUs. */
-    public static List<Integer> capabilities() {
-        return IntStream.range(0, deviceCount())
-                .mapToObj(ordinal -> capability(device(ordinal)))
-                .toList();
     }
 
     /** The UUIDs of the visible GPUs in CUDA's order, as {@code nvidia-smi} prints them. */
@@ -151,12 +142,12 @@ public final class CudaDriver {
         return version[0] / 1000 + "." + version[0] % 1000 / 10;
     }
 
-    /** The cuBLAS version, such as {@code 12.6.4}. */
+    /** The version of the loaded PyTorch's cuBLAS, such as {@code 13.1.0}. */
     public static String cublasVersion() {
         return IntStream.range(0, 3)
                 .mapToObj(part -> {
                     int[] value = new int[1];
-                    NativeLibrary.getInstance(CUBLAS)
+                    NativeLibrary.getInstance(Libtorch.cudaLibrary("cublas"))
                             .getFunction("cublasGetProperty")
                             .invokeInt(new Object[] {part, value});
                     return Integer.toString(value[0]);

@@ -1,10 +1,8 @@
 package org.steelworks.gpu.tensor;
 
-import java.io.File;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Optional;
-import java.util.stream.Stream;
+import org.steelworks.gpu.bridge.CudaInstallation;
+import org.steelworks.gpu.bridge.TorchBuild;
 
 /**
  * Whether this machine has NVIDIA GPUs, and whether they are ready to use. Detection neither loads libtorch nor
@@ -15,55 +13,53 @@ import java.util.stream.Stream;
  * @param problem the cause and remedy in one sentence, or empty if the GPUs are ready
  */
 public record GpuSetup(State state, int count, String name, String problem) {
-    private static final String DRIVER_ADVICE = "install NVIDIA's driver 525 or newer";
-    /** Both builds run on every driver for CUDA 12 that knows the card. */
-    private static final int MIN_DRIVER_CUDA_MAJOR = 12;
+    private static final String NOT_INSTALLED = "Steelworks is not set up for GPUs; run steel gpu install";
 
     public enum State {
         /** There is no GPU, or the user has hidden all. */
         NO_GPU,
-        /** The driver or GPU is incompatible with the build that {@code steel gpu install} installs. */
+        /** The driver, the GPU or the installation does not work. */
         UNUSABLE,
         NOT_INSTALLED,
         READY
     }
 
-    /** Where the CUDA build of libtorch comes from. */
-    public enum Build {
-        NONE,
-        /** {@code steel gpu install} has installed a build for the first GPU. */
-        INSTALLED,
-        /** {@code PYTORCH_LIBRARY_PATH} names a CUDA build. */
-        MANUAL,
-        /** {@code PYTORCH_LIBRARY_PATH} names something else. */
-        MANUAL_WITHOUT_CUDA;
-
-        public boolean isManual() {
-            return this == MANUAL || this == MANUAL_WITHOUT_CUDA;
-        }
-
-        public static Build detect() {
-            String manual = System.getenv(Libtorch.PATH_VARIABLE);
-            if (manual != null) {
-                boolean cuda = Stream.of(manual.split(File.pathSeparator))
-                        .map(Path::of)
-                        .map(path -> Files.isRegularFile(path)
-                                ? path.toAbsolutePath().getParent()
-                                : path)
-                        .anyMatch(folder -> Files.exists(folder.resolve("libtorch_cuda.so")));
-                return cuda ? MANUAL : MANUAL_WITHOUT_CUDA;
-            }
-            return CudaInstallation.forFirstGpu().isPresent() ? INSTALLED : NONE;
-        }
-    }
-
     /** Queries the driver for this machine's state. */
     public static GpuSetup detect() {
-        return detectForBuild(Build.detect());
+        GpuSetup hardware = detectHardware();
+        if (!hardware.ready()) {
+            return hardware;
+        }
+        Optional<CudaInstallation> installation = CudaInstallation.find();
+        return installationProblem(installation)
+                .map(problem ->
+                        hardware.with(problem.equals(NOT_INSTALLED) ? State.NOT_INSTALLED : State.UNUSABLE, problem))
+                .orElseGet(() -> detectFor(installation.orElseThrow().torch().build()));
     }
 
     /** The state that this machine would have with that build. */
-    public static GpuSetup detectForBuild(Build build) {
+    public static GpuSetup detectFor(TorchBuild build) {
+        GpuSetup hardware = detectHardware();
+        return hardware.ready()
+                ? build.whyNotOn(hardware.name, CudaDriver.capability(), CudaDriver.driverVersion())
+                        .map(problem -> hardware.with(State.UNUSABLE, problem))
+                        .orElse(hardware)
+                : hardware;
+    }
+
+    /** Why no process can load an installation, and what to do. */
+    static Optional<String> installationProblem(Optional<CudaInstallation> installation) {
+        if (System.getenv(Libtorch.PATH_VARIABLE) != null) {
+            return Optional.of(Libtorch.PATH_VARIABLE + " selects a libtorch that serves only the CPU;"
+                    + " unset it and PYTORCH_FLAVOR, and run steel gpu install");
+        }
+        return installation.isEmpty()
+                ? Optional.of(NOT_INSTALLED)
+                : installation.get().problem();
+    }
+
+    /** Ready means that the driver has a GPU. */
+    private static GpuSetup detectHardware() {
         String visible = System.getenv().getOrDefault("CUDA_VISIBLE_DEVICES", "all");
         if (visible.isBlank() || visible.startsWith("-")) {
             return new GpuSetup(State.NO_GPU, 0, "", "CUDA_VISIBLE_DEVICES hides all GPUs; unset it");
@@ -71,19 +67,13 @@ public record GpuSetup(State state, int count, String name, String problem) {
         try {
             Optional<String> unavailable = CudaDriver.unavailableReason();
             if (System.getProperty("os.arch").equals("aarch64")) {
-                // DJL has no JNI library for CUDA on ARM.
                 State state = unavailable.isPresent() ? State.NO_GPU : State.UNUSABLE;
                 return new GpuSetup(state, 0, "", "GPUs are supported only on x86-64; use the CPU on this machine");
             }
             if (unavailable.isPresent()) {
                 return withoutDriver(unavailable.get(), PciDevices.LOCAL.hasNvidiaGpu());
             }
-            return of(
-                    CudaDriver.deviceCount(),
-                    CudaDriver.deviceName(),
-                    CudaDriver.capability(),
-                    CudaDriver.driverVersion(),
-                    build);
+            return new GpuSetup(State.READY, CudaDriver.deviceCount(), CudaDriver.deviceName(), "");
         } catch (DeviceMissingException e) {
             return withoutDriver(e.getMessage(), true);
         }
@@ -94,31 +84,12 @@ public record GpuSetup(State state, int count, String name, String problem) {
                 hasCard ? State.UNUSABLE : State.NO_GPU,
                 0,
                 "",
-                cause + "; " + DRIVER_ADVICE + " and check that nvidia-smi lists a GPU (a container needs --gpus all)");
+                cause
+                        + "; install NVIDIA's driver and check that nvidia-smi lists a GPU (a container needs --gpus all)");
     }
 
-    /**
-     * @param capability 80 for 8.0
-     * @param driverCudaVersion the newest CUDA version that the driver supports, such as {@code 12.8}
-     */
-    static GpuSetup of(int count, String name, int capability, String driverCudaVersion, Build build) {
-        String card = name + " has compute capability " + capability / 10 + "." + capability % 10;
-        String problem;
-        if (Integer.parseInt(driverCudaVersion.split("\\.", 2)[0]) < MIN_DRIVER_CUDA_MAJOR) {
-            problem = "the driver supports only CUDA " + driverCudaVersion + ", but libtorch needs CUDA 12; "
-                    + DRIVER_ADVICE;
-        } else if (CudaBuild.supporting(capability).isEmpty()) {
-            problem = card + ", but libtorch needs at least 5.0; use the CPU or a newer GPU";
-
-        } else if (build == Build.MANUAL_WITHOUT_CUDA) {
-            problem = Libtorch.PATH_VARIABLE + " names no CUDA build of libtorch; unset it and run steel gpu install";
-        } else if (build == Build.NONE) {
-            return new GpuSetup(
-                    State.NOT_INSTALLED, count, name, "the CUDA libraries are not installed; run steel gpu install");
-        } else {
-            return new GpuSetup(State.READY, count, name, "");
-        }
-        return new GpuSetup(State.UNUSABLE, count, name, problem);
+    private GpuSetup with(State otherState, String otherProblem) {
+        return new GpuSetup(otherState, count, name, otherProblem);
     }
 
     public boolean ready() {

@@ -1,87 +1,133 @@
 package org.steelworks.gpu.tensor;
 
 import ai.djl.engine.Engine;
+import ai.djl.pytorch.jni.LibUtils;
+import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.steelworks.gpu.bridge.CudaInstallation;
+import org.steelworks.gpu.bridge.InstalledTorch;
 
 /**
- * Selects and loads a libtorch build. A process can load only one. GPU work uses the CUDA build from {@code steel gpu
+ * Selects and loads a libtorch build. A process can load only one. GPU work uses the PyTorch of {@code steel gpu
  * install}. CPU work uses the bundled build, because the build is part of a run's fingerprint.
- * {@code PYTORCH_LIBRARY_PATH} overrides both.
  */
 public final class Libtorch {
-    static final String PATH_VARIABLE = "PYTORCH_LIBRARY_PATH";
+    /** The environment variable that gives CPU work the installed PyTorch too. */
+    public static final String VARIABLE = "STEEL_CPU_LIBTORCH";
+
+    /** DJL's setting for the folder of libtorch. As an environment variable, it replaces the bundled build. */
+    public static final String PATH_VARIABLE = "PYTORCH_LIBRARY_PATH";
 
     private static final AtomicBoolean LOADED = new AtomicBoolean();
-    private static final AtomicBoolean CUDA_BUILD_SELECTED = new AtomicBoolean();
+
+    /** Null for the bundled build. */
+    private static final AtomicReference<CudaInstallation> CHOSEN = new AtomicReference<>();
 
     private Libtorch() {}
 
     /** Whether CPU and GPU work use different libtorch builds on this machine. */
     public static boolean dependsOnDevice() {
-        return GpuSetup.Build.detect() == GpuSetup.Build.INSTALLED
+        return !cpuUsesInstalledBuild()
+                && CudaInstallation.find().isPresent()
                 && GpuSetup.detect().ready();
     }
 
-    /** Selects the build for a placement. It has no effect once libtorch is loaded or the GPU build was selected. */
+    private static boolean cpuUsesInstalledBuild() {
+        return switch (System.getenv().getOrDefault(VARIABLE, "")) {
+            case "bundled", "" -> false;
+            case "installed" -> true;
+            default ->
+                throw new DeviceMissingException(VARIABLE + " must be bundled or installed: correct it, or unset it");
+        };
+    }
+
+    /** Selects the build for a placement. It has no effect once libtorch is loaded or the installed build was selected. */
     public static synchronized void choose(Placement placement) {
-        if (!LOADED.get() && !CUDA_BUILD_SELECTED.get()) {
-            CUDA_BUILD_SELECTED.set(needsInstalledBuild(placement));
+        if (!isBound() && needsInstalledBuild(placement)) {
+            Optional<CudaInstallation> installation = CudaInstallation.find();
+            GpuSetup.installationProblem(installation).ifPresent(problem -> {
+                throw new DeviceMissingException(problem);
+            });
+            CHOSEN.set(installation.orElseThrow());
         }
     }
 
     /** Whether this process is already bound to a different build than the placement needs. */
     public static synchronized boolean needsNewProcess(Placement placement) {
-        return (LOADED.get() || CUDA_BUILD_SELECTED.get())
-                && CUDA_BUILD_SELECTED.get() != needsInstalledBuild(placement);
+        Optional<CudaInstallation> needed = needsInstalledBuild(placement) ? CudaInstallation.find() : Optional.empty();
+        return isBound() && !needed.equals(Optional.ofNullable(CHOSEN.get()));
+    }
+
+    private static boolean isBound() {
+        return LOADED.get() || CHOSEN.get() != null;
     }
 
     private static boolean needsInstalledBuild(Placement placement) {
-        return placement == Placement.CUDA && dependsOnDevice();
+        return cpuUsesInstalledBuild() || (placement == Placement.CUDA && dependsOnDevice());
+    }
+
+    /** The PyTorch that this process uses, or empty if it uses the bundled build. */
+    public static Optional<InstalledTorch> installed() {
+        return Optional.ofNullable(CHOSEN.get()).map(CudaInstallation::torch);
+    }
+
+    /** The version of the loaded build. */
+    public static String version() {
+        return installed().map(torch -> torch.build().version()).orElseGet(LibUtils::getVersion);
+    }
+
+    /** The name by which JNA finds a library of the installed PyTorch, or else the system's. */
+    public static String library(String file) {
+        return installed()
+                .flatMap(torch -> torch.library(file))
+                .map(Path::toString)
+                .orElse(file);
+    }
+
+    /** As {@link #library}, for a library that has CUDA's version in its name, such as {@code cublas}. */
+    static String cudaLibrary(String name) {
+        return library("lib" + name + ".so." + installed().orElseThrow().build().cudaMajor());
     }
 
     /** Loads the chosen build, unless it is loaded. */
     public static synchronized Engine load() {
-        System.setProperty("ai.djl.pytorch.native_helper", NativeLoader.class.getName());
-        Engine engine = CUDA_BUILD_SELECTED.get() && !LOADED.get()
-                ? loadInstalled(CudaInstallation.forFirstGpu().orElseThrow())
-                : Engine.getEngine("PyTorch");
+        choose(Placement.HOST);
+        CudaInstallation chosen = CHOSEN.get();
+        if (chosen != null && !LOADED.get()) {
+            try {
+                loadBridge(chosen.bridge());
+            } catch (RuntimeException | LinkageError e) {
+                DeviceMissingException failure =
+                        new DeviceMissingException(chosen.torch().build().name() + " cannot be loaded (" + describe(e)
+                                + "); run " + chosen.torch().installCommand());
+                failure.initCause(e);
+                throw failure;
+            }
+        }
+        Engine engine = Engine.getEngine("PyTorch");
         LOADED.set(true);
         return engine;
     }
 
-    /** Loads libtorch's files for DJL, which finds this class through a system property. */
-    public static final class NativeLoader {
-        private NativeLoader() {}
-
-        /** Skips the one file that needs NVRTC. Nothing here uses that file, so the stock kernels work without NVRTC. */
-        public static void load(String file) {
-            if (!file.endsWith("libcaffe2_nvrtc.so")) {
-                System.load(file);
-            }
-        }
+    /** Loads the bridge in a folder, and with it the PyTorch that it was compiled for. No other build may be loaded. */
+    public static synchronized void loadBridge(Path folder) {
+        System.setProperty(PATH_VARIABLE, folder.toString());
+        // Without a flavor, DJL would ask a CUDA runtime of the system for one.
+        System.setProperty("PYTORCH_FLAVOR", "cpu");
+        Engine.getEngine("PyTorch");
+        LOADED.set(true);
     }
 
-    private static Engine loadInstalled(CudaInstallation installation) {
-        System.setProperty(PATH_VARIABLE, installation.libtorch().toString());
-        // DJL's only JNI library for CUDA has this name. It also fits the build for CUDA 12.6.
-        System.setProperty("PYTORCH_FLAVOR", "cu128");
-        try {
-            // Preload nvJitLink. Otherwise cuSPARSE could load an older version from a CUDA toolkit in LD_LIBRARY_PATH.
-            System.load(installation
-                    .libraries()
-                    .resolve("nvidia/nvjitlink/lib/libnvJitLink.so.12")
-                    .toString());
-            return Engine.getEngine("PyTorch");
-        } catch (RuntimeException | LinkageError e) {
-            Throwable cause = e;
-            while (cause.getCause() != null) {
-                cause = cause.getCause();
-            }
-            DeviceMissingException failure =
-                    new DeviceMissingException("device cuda: the CUDA libraries cannot be loaded (" + cause.getMessage()
-                            + "); run steel gpu install to repair them");
-            failure.initCause(e);
-            throw failure;
-        }
+    /** The cause of a failure to load, in one line. The exceptions around it only name a class. */
+    public static String describe(Throwable failure) {
+        return failure.getCause() != null
+                ? describe(failure.getCause())
+                : String.valueOf(failure.getMessage())
+                        .strip()
+                        .lines()
+                        .findFirst()
+                        .orElse(failure.toString());
     }
 }

@@ -1,12 +1,9 @@
 package org.steelworks.gpu.tensor;
 
-import ai.djl.pytorch.jni.LibUtils;
 import com.sun.jna.Native;
 import com.sun.jna.NativeLibrary;
 import com.sun.jna.Pointer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -17,8 +14,6 @@ import java.util.stream.Stream;
 
 /** NVIDIA's run-time compiler, which comes with the CUDA build of libtorch. Thread-safe. */
 public final class Nvrtc {
-    private static final String LIBRARY = "libnvrtc.so.12";
-
     /** Every operation is rounded correctly and by itself, and subnormal numbers are kept. */
     private static final List<String> EXACT_ARITHMETIC =
             List.of("--fmad=false", "--prec-div=true", "--prec-sqrt=true", "--ftz=false");
@@ -30,8 +25,8 @@ public final class Nvrtc {
      */
     public record Program(byte[] cubin, String ptx) {}
 
-    /** The compute capabilities of Xavier, Orin and Thor. */
-    private static final Set<Integer> TEGRA = Set.of(72, 87, 101);
+    /** The compute capabilities of Tegra systems. Thor has 10.1 in CUDA 12, and 11.0 in CUDA 13. */
+    private static final Set<Integer> TEGRA = Set.of(72, 87, 88, 101, 110);
 
     /** JNA unloads a library that nothing refers to. */
     private static final Set<NativeLibrary> LOADED = ConcurrentHashMap.newKeySet();
@@ -49,15 +44,12 @@ public final class Nvrtc {
      * @throws DeviceMissingException if there is none
      */
     public static Nvrtc load() {
-        Path installed = Path.of(LibUtils.getLibtorchPath())
-                .resolve("../../nvidia/cuda_nvrtc/lib")
-                .resolve(LIBRARY)
-                .normalize();
+        String library = Libtorch.cudaLibrary("nvrtc");
         try {
-            LOADED.add(NativeLibrary.getInstance(Files.exists(installed) ? installed.toString() : LIBRARY));
+            LOADED.add(NativeLibrary.getInstance(library));
         } catch (UnsatisfiedLinkError e) {
-            throw new DeviceMissingException("NVIDIA's compiler NVRTC cannot be loaded from " + installed
-                    + ": run steel gpu install to restore it");
+            throw new DeviceMissingException("NVIDIA's compiler NVRTC (" + library
+                    + ") cannot be loaded: repair PyTorch's packages, and run steel gpu install");
         }
         // Functions are found as the dynamic linker finds them, so that a preloaded library sees the calls.
         return new Nvrtc(NativeLibrary.getProcess());

@@ -8,7 +8,6 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.core.tensor.HostTraffic;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.optim.Optimizer;
 import org.steelworks.gpu.optim.UpdatePlan;
@@ -40,17 +39,11 @@ public final class BucketUpdater implements AutoCloseable {
      * Runs the optimizer on the given buckets in order, unless {@code decision} skips the step.
      *
      * @param buckets whole units
-     * @param pass the name under which the update's traffic is reported
      * @param onBucketUpdated is called for each valid bucket as soon as its compute weights are ready
      * @return the buckets of the units whose reduced gradients were invalidated before they were fully read. Their
      *     state is undefined.
      */
-    public BitSet apply(
-            Decision decision,
-            int[] buckets,
-            ReducedGradient gradient,
-            HostTraffic.Pass pass,
-            IntConsumer onBucketUpdated)
+    public BitSet apply(Decision decision, int[] buckets, ReducedGradient gradient, IntConsumer onBucketUpdated)
             throws InterruptedException {
         BitSet invalidBuckets = new BitSet();
         if (!decision.apply()) {
@@ -63,9 +56,8 @@ public final class BucketUpdater implements AutoCloseable {
             for (int bucket : unit) {
                 pins.beforeUpdate(bucket);
             }
-            long traffic = optimizer.update(
+            optimizer.update(
                     unit, bucket -> Optimizer.BucketState.of(memory, bucket, gradient.bytes(bucket)), step, plan);
-            HostTraffic.count(pass, unit[0], traffic);
             boolean valid = Arrays.stream(unit).allMatch(gradient::isValid);
             Arrays.stream(unit).forEach(valid ? onBucketUpdated : invalidBuckets::set);
         }

@@ -36,7 +36,6 @@ import org.steelworks.core.step.LeafSums;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.core.tensor.DType;
-import org.steelworks.core.tensor.HostTraffic;
 import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.kernel.GemmRate;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -432,7 +431,7 @@ public final class RunDevice implements AutoCloseable {
     /** Updates buckets on this thread. See {@link BucketUpdater#apply}. */
     public BitSet apply(Decision decision, int[] buckets, IntConsumer onBucketUpdated) throws InterruptedException {
         try (ReducedGradient gradient = beginUpdate(buckets)) {
-            return updater.apply(decision, buckets, gradient, HostTraffic.Pass.UPDATE, onBucketUpdated);
+            return updater.apply(decision, buckets, gradient, onBucketUpdated);
         }
     }
 

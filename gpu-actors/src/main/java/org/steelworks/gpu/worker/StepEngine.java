@@ -88,6 +88,7 @@ final class StepEngine implements StepPort {
             Consumer<Runnable> agentExecutor,
             CoordinatorLink coordinator,
             Consumer<Throwable> onFatalError,
+            Consumer<FaultPoint> faults,
             double peakFlops,
             WorkerMemory memory) {
         this.setup = setup;
@@ -106,7 +107,7 @@ final class StepEngine implements StepPort {
         // A late result would start more work on a device that is closing.
         Consumer<Runnable> whileOpen = task -> agentExecutor.accept(() -> runIfOpen(task));
         this.tasks = new DeviceTasks(setup, device, updates, runDevice, blocks, machine, whileOpen, onFatalError);
-        this.weights = new WeightExchange(setup, dataPlane, runDevice.memory(), tasks);
+        this.weights = new WeightExchange(setup, dataPlane, runDevice.memory(), tasks, faults);
         this.peers = new PeerExchange(setup.run().tag(), self, dataPlane, runDevice, machine, weights, this::report);
         this.replies = new RemoteReplies(setup.run(), self, coordinator);
         this.waits =

@@ -4,10 +4,10 @@ import java.util.BitSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.protocol.RunSetup;
-import org.steelworks.core.tensor.HostTraffic;
 import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
@@ -24,10 +24,12 @@ final class UpdateThread implements AutoCloseable {
     private final DeviceThread thread;
     private final KernelLibrary library;
     private final BucketUpdater updater;
+    private final Consumer<FaultPoint> faults;
     private final AtomicInteger pendingTasks = new AtomicInteger();
 
     /** Starts the thread, and waits until it has loaded its kernels. */
-    UpdateThread(DeviceSettings settings, RunSetup setup, RunDevice runDevice) {
+    UpdateThread(DeviceSettings settings, RunSetup setup, RunDevice runDevice, Consumer<FaultPoint> faults) {
+        this.faults = faults;
         this.thread = DeviceThread.start("steel-update", settings);
         try {
             this.library = thread.call("load kernels", KernelLibrary::open);
@@ -49,8 +51,11 @@ final class UpdateThread implements AutoCloseable {
             Decision decision, int[] awaited, int[] replicas, ReducedGradient gradient, IntConsumer onBucketUpdated) {
         return submit("apply step " + decision.step(), () -> {
             try (gradient) {
-                BitSet lost = updater.apply(decision, awaited, gradient, HostTraffic.Pass.UPDATE, onBucketUpdated);
-                lost.or(updater.apply(decision, replicas, gradient, HostTraffic.Pass.REPLICA_UPDATE, onBucketUpdated));
+                BitSet lost = updater.apply(decision, awaited, gradient, onBucketUpdated);
+                if (replicas.length > 0) {
+                    faults.accept(FaultPoint.BEFORE_REPLICA_UPDATE);
+                }
+                lost.or(updater.apply(decision, replicas, gradient, onBucketUpdated));
                 return lost;
             }
         });

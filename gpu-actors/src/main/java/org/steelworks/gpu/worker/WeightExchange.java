@@ -3,6 +3,7 @@ package org.steelworks.gpu.worker;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +28,7 @@ final class WeightExchange {
     private final RunMemory memory;
     private final DeviceTasks tasks;
     private final SharedWeights copies;
+    private final Consumer<FaultPoint> faults;
     private long generationNumber;
 
     /** Whether this generation shares {@link MachineWeights}, or may still agree to. */
@@ -35,7 +37,9 @@ final class WeightExchange {
     /** Null until the device thread has mapped this generation's. */
     private MachineWeights shared;
 
-    WeightExchange(RunSetup setup, DataPlane dataPlane, RunMemory memory, DeviceTasks tasks) {
+    WeightExchange(
+            RunSetup setup, DataPlane dataPlane, RunMemory memory, DeviceTasks tasks, Consumer<FaultPoint> faults) {
+        this.faults = faults;
         this.setup = setup;
         this.dataPlane = dataPlane;
         this.memory = memory;
@@ -100,6 +104,7 @@ final class WeightExchange {
 
     void share(int bucket) {
         shared.write(bucket);
+        faults.accept(FaultPoint.AFTER_SHARING_WEIGHTS);
     }
 
     /** Returns a bucket's weights for a local worker that needs its own copy. They must be at {@code step}. */

@@ -21,4 +21,7 @@ public interface WorkerDependencies {
     default boolean overlapsUpdates(RunSetup setup) {
         return OverlapRule.overlapsUpdates(setup.train());
     }
+
+    /** Lets a test inject a fault. */
+    default void onFaultPoint(FaultPoint point) {}
 }

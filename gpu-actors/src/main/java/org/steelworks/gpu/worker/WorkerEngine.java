@@ -269,7 +269,11 @@ public final class WorkerEngine implements AutoCloseable {
                             SystemMemory.limit(),
                             runDevice.initialFreeBytes()),
                     dependencies.overlapsUpdates(setup)
-                            ? new UpdateThread(new DeviceSettings(host.threads(), DEVICE_QUEUE), setup, runDevice)
+                            ? new UpdateThread(
+                                    new DeviceSettings(host.threads(), DEVICE_QUEUE),
+                                    setup,
+                                    runDevice,
+                                    dependencies::onFaultPoint)
                             : null);
         } catch (RuntimeException e) {
             runDevice.close();
@@ -319,6 +323,7 @@ public final class WorkerEngine implements AutoCloseable {
                 loop::execute,
                 coordinator,
                 onFatalError,
+                dependencies::onFaultPoint,
                 opened.peakFlops,
                 opened.memory);
         lastOfferNs = System.nanoTime();

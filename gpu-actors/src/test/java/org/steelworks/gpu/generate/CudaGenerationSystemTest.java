@@ -15,7 +15,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -38,7 +37,7 @@ import org.steelworks.gpu.selftest.SelfTestCase;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 
-/** Tests text generation on the mock GPU: numerical results, kernel launch counts and memory use. */
+/** Tests text generation on a GPU: numerical results, kernel launch counts and memory use. */
 @Tag("cuda")
 class CudaGenerationSystemTest {
     private static final ModelSpec TINY = ModelSpec.builder()
@@ -68,7 +67,7 @@ class CudaGenerationSystemTest {
 
     @AfterEach
     void restoreGpu() {
-        StandIn.configure(StandIn.H800_CAPABILITY, StandIn.MEMORY_BYTES);
+        StandIn.restore();
     }
 
     /** fp32 differs in summation order. bf16 is rounded at different points, by up to 0.4 % each time. */
@@ -144,6 +143,7 @@ class CudaGenerationSystemTest {
 
     /** The enlarged KV pool needs 98 MiB for each of its two layers, so allocation fails at the second layer. */
     @Test
+    @Tag("stand-in")
     void shouldKeepExistingKvCachesAfterOutOfMemory() {
         withModel(Placement.CUDA, BF16_MIXED, tinyWeights(1), (network, weights) -> {
             TorchDecoder decoder = new TorchDecoder(network, weights, 0);
@@ -199,7 +199,7 @@ class CudaGenerationSystemTest {
 
     /** transformers 4.51 launches 1,365 kernels for this decode step. */
     @Test
-    @ExtendWith(StandIn.OnlyCounting.class)
+    @StandIn.OnlyCounting
     void aLargeModelStaysWithinItsLaunches() {
         withModel(Placement.CUDA, BF16_MIXED, zeroWeights(LARGE, DType.BF16), (network, weights) -> {
             TorchDecoder decoder = new TorchDecoder(network, weights, 0);
@@ -215,7 +215,7 @@ class CudaGenerationSystemTest {
     }
 
     @Test
-    @ExtendWith(StandIn.OnlyCounting.class)
+    @StandIn.OnlyCounting
     void aTiedHeadAddsNoLaunchToAStep() {
         List<Long> launches = new ArrayList<>();
         for (boolean tied : List.of(false, true)) {
@@ -232,7 +232,7 @@ class CudaGenerationSystemTest {
 
     @ParameterizedTest
     @EnumSource
-    @ExtendWith(StandIn.OnlyCounting.class)
+    @StandIn.OnlyCounting
     void thePlannedMemorySuffices(TrainSpec.Precision precision) {
         ModelSpec model = LARGE.toBuilder()
                 .layers(8)

@@ -18,9 +18,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.generation.Arithmetic;
@@ -39,7 +37,6 @@ import org.steelworks.gpu.fixture.BlockModels;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.StandIn;
 import org.steelworks.gpu.fixture.TinyModels;
-import org.steelworks.gpu.kernel.CublasVariable;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.MicroBatch;
 import org.steelworks.gpu.model.SteelDecoder;
@@ -48,7 +45,7 @@ import org.steelworks.gpu.tensor.DeviceMemory;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 
-/** Tests on the stand-in that the general block decodes all rows together: results, launches and memory. */
+/** Tests on a GPU that the general block decodes all rows together: results, launches and memory. */
 @Tag("cuda")
 class CudaStackedDecodingSystemTest {
     /** Its window has 24 positions. */
@@ -138,7 +135,7 @@ class CudaStackedDecodingSystemTest {
 
     @AfterEach
     void restoreGpu() {
-        StandIn.configure(StandIn.H800_CAPABILITY, StandIn.MEMORY_BYTES);
+        StandIn.restore();
     }
 
     /**
@@ -296,7 +293,7 @@ class CudaStackedDecodingSystemTest {
 
     @ParameterizedTest
     @EnumSource
-    @ExtendWith(StandIn.OnlyCounting.class)
+    @StandIn.OnlyCounting
     void launchesDoNotGrowWithTheRows(TrainSpec.Precision precision) {
         withWide(precision, Arithmetic.NEWEST, model -> {
             // A decoder's first step also allocates the workspace of cuBLAS.
@@ -311,30 +308,12 @@ class CudaStackedDecodingSystemTest {
     }
 
     @Test
-    @ExtendWith(StandIn.OnlyCounting.class)
+    @StandIn.OnlyCounting
     void aRunOfAnEarlierReleaseStillDecodesEachRowByItself() {
         withWide(
                 BF16_MIXED,
                 Arithmetic.V6,
                 model -> assertThat(launches(model, 64)[1]).isGreaterThan(4 * launches(model, 8)[1]));
-    }
-
-    /** The variable slows each product, but sets the workspace on which the bits of stored runs may depend. */
-    @ParameterizedTest
-    @CsvSource({"V6, :4096:8", "V7,"})
-    @ExtendWith(StandIn.OnlyCounting.class)
-    void onlyANewRunDecodesWithoutTheVariableOfCublas(Arithmetic arithmetic, String expected) {
-        withWide(BF16_MIXED, arithmetic, model -> {
-            List<String> seen = new ArrayList<>();
-            try (KvCache cache = model.decoder.cache(1)) {
-                model.decoder.decodeStep(new int[1], model.weights, List.of(cache), 1, model.logits(1), () -> {
-                    seen.add(StandIn.variable(CublasVariable.NAME));
-                    return false;
-                });
-            }
-
-            assertThat(seen.subList(0, WIDE.layers())).containsOnly(new String[] {expected});
-        });
     }
 
     /** Returns the launches of a step that all rows join, of the next one, and of one that half of them leave. */
@@ -356,7 +335,7 @@ class CudaStackedDecodingSystemTest {
 
     /** Padding the short rows to the long one would take 4 GiB, and a copy of its keys and values 64 MiB. */
     @Test
-    @ExtendWith(StandIn.OnlyCounting.class)
+    @StandIn.OnlyCounting
     void aLongRowAmongShortOnesIsNeitherPaddedNorCopied() {
         ModelSpec attention = WIDE.toBuilder()
                 .blocks(BlockSpec.builder()
@@ -390,7 +369,7 @@ class CudaStackedDecodingSystemTest {
     /** Short sequences fill the rings and the stack, and long ones the other pool. One sequence stays all the time. */
     @ParameterizedTest
     @EnumSource
-    @ExtendWith(StandIn.OnlyCounting.class)
+    @StandIn.OnlyCounting
     void thePlannedMemorySufficesWhenTheLengthsChange(TrainSpec.Precision precision) {
         int slots = 128;
         ModelSpec deep = WIDE.toBuilder().layers(32).window(8192).build();
@@ -415,7 +394,7 @@ class CudaStackedDecodingSystemTest {
 
     /** Only the first two layers have a cache: 32 MiB for full attention, and 8 MiB for the window. */
     @Test
-    @ExtendWith(StandIn.OnlyCounting.class)
+    @StandIn.OnlyCounting
     void layersThatShareKeysTakeNoMemory() {
         int positions = 8192;
         ModelSpec sharing = WIDE.toBuilder()
@@ -442,7 +421,7 @@ class CudaStackedDecodingSystemTest {
 
     /** A stack of 256 rows needs 256 MiB for the memories of the delta rule. */
     @Test
-    @ExtendWith(StandIn.OnlyCounting.class)
+    @StandIn.OnlyCounting
     void shouldRefuseTheSequencesWhoseStatesAFailedStepHasLost() {
         withWide(BF16_MIXED, Arithmetic.NEWEST, model -> {
             try (KvCache stacked = model.prefilled(8, 0);

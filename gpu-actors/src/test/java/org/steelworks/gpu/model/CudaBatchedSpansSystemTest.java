@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.generation.Arithmetic;
@@ -18,7 +17,7 @@ import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.StandIn;
 import org.steelworks.gpu.kernel.KernelLibrary;
 
-/** Tests the general block's batches of spans on the stand-in: their gradients, and their launches. */
+/** Tests the general block's batches of spans on a GPU: their gradients, and their launches. */
 @Tag("cuda")
 class CudaBatchedSpansSystemTest {
     private static final int TOKENS = 4096;
@@ -37,7 +36,7 @@ class CudaBatchedSpansSystemTest {
     /** The layers are those of Gemma 3, Qwen3.5 and LFM2. The micro-batches have about the same number of tokens. */
     @ParameterizedTest
     @CsvSource({"SLIDING_ATTENTION", "LINEAR_ATTENTION", "CONV"})
-    @ExtendWith(StandIn.OnlyCounting.class)
+    @StandIn.OnlyCounting
     void shouldNotLaunchMoreForMoreExamples(LayerType type) {
         ModelSpec model = BatchedSpansTest.MODEL.toBuilder()
                 .maxPositions(2 * TOKENS)

@@ -12,7 +12,6 @@ import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -37,7 +36,7 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.tensor.TensorScope;
 
-/** Runs the fused kernel for NF4 on the stand-in, and compares its bits with the stock kernel's and a plain loop's. */
+/** Runs the fused kernel for NF4 on a GPU, and compares its bits with the stock kernel's and a plain loop's. */
 @Tag("cuda")
 class CudaNf4SystemTest {
     private static final String LAUNCHES = "launches of steel::nf4";
@@ -55,7 +54,7 @@ class CudaNf4SystemTest {
 
     @AfterEach
     void restoreTheStandIn() {
-        StandIn.setThreadOrder(-1);
+        StandIn.restore();
     }
 
     /**
@@ -112,6 +111,7 @@ class CudaNf4SystemTest {
             EACH(q) store(values, | EACH(q) if (first != 8192) store(values,
             memory<unsigned short>(tensor, one) = to_bf16(x.values[k]); | memory<unsigned short>(tensor, one) = 0;
             """)
+    @Tag("stand-in")
     void aKernelThatDoesNotCompileOrIsWrongLeavesTheExpansionToTheStockKernel(String text, String replacement) {
         String source = Nf4Kernel.source().text();
         assertThat(source).contains(text);
@@ -143,9 +143,8 @@ class CudaNf4SystemTest {
         });
     }
 
-    /** A value takes half a byte for its code, 1/16 for its scale, and two bytes in bf16. */
     @Test
-    @ExtendWith(StandIn.OnlyCounting.class)
+    @StandIn.OnlyCounting
     void aLayerTakesOneLaunchAndNoMemoryBesideItself() {
         Nf4Layout layout = Nf4Layout.of(LARGE, DType.BF16).stream()
                 .filter(each -> each.blocks() > 0)
@@ -159,7 +158,6 @@ class CudaNf4SystemTest {
         withBothKernels((fused, stock) -> {
             StandIn.Stats ofKernel = count(fused, layout);
             assertThat(ofKernel.launches("")).isEqualTo(1);
-            assertThat(ofKernel.memoryTrafficBytes() / values).isBetween(2.5625, 2.5626);
             assertThat(ofKernel.get("growth")).isBetween(2.0 * values, 2.0 * values + rounding);
             assertThat(count(stock, layout).get("growth")).isBetween(2.0 * values + rounding, 1.0 * planned + rounding);
         });
@@ -172,7 +170,7 @@ class CudaNf4SystemTest {
             gpu.memory().emptyCache();
             StandIn.resetCounters();
             double before = StandIn.stats().get("peak device bytes");
-            StandIn.countingTraffic(() -> matrices.expand().close());
+            matrices.expand().close();
             StandIn.Stats stats = StandIn.stats();
             stats.values().put("growth", stats.get("peak device bytes") - before);
             return stats;
@@ -195,11 +193,15 @@ class CudaNf4SystemTest {
     /** All NaNs count as equal, because the stand-in's stock kernel has a CPU's NaN, and the fused kernel a GPU's. */
     private static void assertExact(KernelLibrary fused, KernelLibrary stock, Nf4Layout layout, ByteBuffer stored) {
         assertThat(fused.nf4Kernel()).isPresent();
-        StandIn.resetCounters();
-        float[] ofStock = expanded(stock, layout, stored);
-        assertThat(StandIn.stats().get(LAUNCHES)).isZero();
-        float[] actual = expanded(fused, layout, stored);
-        assertThat(StandIn.stats().get(LAUNCHES)).isPositive();
+        List<float[]> results = new ArrayList<>();
+        StandIn.checkCounts(
+                () -> results.add(expanded(stock, layout, stored)),
+                counts -> assertThat(counts.get(LAUNCHES)).isZero());
+        StandIn.checkCounts(
+                () -> results.add(expanded(fused, layout, stored)),
+                counts -> assertThat(counts.get(LAUNCHES)).isPositive());
+        float[] ofStock = results.get(0);
+        float[] actual = results.get(1);
 
         assertThat(Arrays.mismatch(actual, ofStock)).as("%s", layout.ranges()).isEqualTo(-1);
         assertThat(Arrays.mismatch(actual, plainLoop(layout, stored)))

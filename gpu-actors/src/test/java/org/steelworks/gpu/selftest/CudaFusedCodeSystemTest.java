@@ -8,24 +8,24 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.gpu.bridge.CudaInstallation;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.kernel.Nf4Kernel;
-import org.steelworks.gpu.tensor.CudaBuild;
+import org.steelworks.gpu.tensor.Libtorch;
 import org.steelworks.gpu.tensor.Nvrtc;
 
-/** Compiles the fused kernels with the real NVRTC of both CUDA builds, and inspects the instructions. */
+/** Compiles the fused kernels with the real NVRTC of CUDA 12 and 13, and inspects the instructions. */
 @Tag("cuda")
+@Tag("stand-in")
 class CudaFusedCodeSystemTest {
     private static final int RTLD_NOW_AND_LOCAL = 2;
     private static final Pattern INSTRUCTION = Pattern.compile("(?m)^\\s+(?:@!?%p\\d+\\s+)?([a-z][a-z0-9.]*)[\\s;].*");
@@ -47,11 +47,11 @@ class CudaFusedCodeSystemTest {
     private static final String SHUFFLE = "shfl.sync.bfly.b32";
 
     @ParameterizedTest
-    @EnumSource
-    void theKernelsCompileForEveryCardWithExactOperationsAndNoSharedState(CudaBuild build) {
-        Nvrtc compiler = compilerOf(build);
+    @ValueSource(ints = {12, 13})
+    void theKernelsCompileForEveryCardWithExactOperationsAndNoSharedState(int cuda) {
+        Nvrtc compiler = compilerOf(cuda);
 
-        for (int card : cards(build, compiler)) {
+        for (int card : cards(cuda, compiler)) {
             for (String variant : List.of("ALIGNED=1", "ALIGNED=0")) {
                 Nvrtc.Program program =
                         compiler.compile(KernelLibrary.fusedSource().text(), card, variant);
@@ -73,11 +73,11 @@ class CudaFusedCodeSystemTest {
     }
 
     @ParameterizedTest
-    @EnumSource
-    void theKernelForNf4CompilesForEveryCardAndWritesAQuadWithOneInstruction(CudaBuild build) {
-        Nvrtc compiler = compilerOf(build);
+    @ValueSource(ints = {12, 13})
+    void theKernelForNf4CompilesForEveryCardAndWritesAQuadWithOneInstruction(int cuda) {
+        Nvrtc compiler = compilerOf(cuda);
 
-        for (int card : cards(build, compiler)) {
+        for (int card : cards(cuda, compiler)) {
             for (String variant : List.of("ALIGNED=1", "ALIGNED=0")) {
                 Nvrtc.Program program = compiler.compile(Nf4Kernel.source().text(), card, variant);
 
@@ -98,15 +98,9 @@ class CudaFusedCodeSystemTest {
         }
     }
 
-    /** A card uses the oldest build that supports it. */
-    private static List<Integer> cards(CudaBuild build, Nvrtc compiler) {
-        List<Integer> cards = IntStream.rangeClosed(50, 121)
-                .filter(card -> CudaBuild.supporting(card).stream().findFirst().equals(Optional.of(build)))
-                .filter(card -> compiler.architectures().contains(card) || card == 103 || card == 121)
-                .boxed()
-                .toList();
-        assertThat(cards)
-                .containsAll(build == CudaBuild.CU126 ? List.of(50, 60, 70, 75, 80, 86, 89, 90) : List.of(100, 120));
+    private static List<Integer> cards(int cuda, Nvrtc compiler) {
+        List<Integer> cards = compiler.architectures();
+        assertThat(cards).contains(cuda == 12 ? 50 : 75, 80, 86, 89, 90, 100, 120);
         return cards;
     }
 
@@ -121,7 +115,7 @@ class CudaFusedCodeSystemTest {
         String source = KernelLibrary.fusedSource().text();
         assertThat(source).contains(text);
 
-        String ptx = compilerOf(CudaBuild.CU126)
+        String ptx = compilerOf(13)
                 .compile(source.replace(text, replacement), 90, "ALIGNED=1")
                 .ptx();
 
@@ -153,12 +147,17 @@ class CudaFusedCodeSystemTest {
         return violations;
     }
 
-    private static Nvrtc compilerOf(CudaBuild build) {
-        Path packages = build == CudaBuild.CU126
-                ? Path.of(System.getenv("PYTORCH_LIBRARY_PATH"), "../..")
-                : Path.of(System.getenv("STAND_IN_NVRTC_12_8"));
-        return new Nvrtc(NativeLibrary.getInstance(
-                packages.resolve("nvidia/cuda_nvrtc/lib/libnvrtc.so.12").toString(),
-                Map.of(Library.OPTION_OPEN_FLAGS, RTLD_NOW_AND_LOCAL)));
+    private static Nvrtc compilerOf(int cuda) {
+        Path library = cuda == 12
+                ? Path.of(System.getenv("STAND_IN_NVRTC_12"), "nvidia/cuda_nvrtc/lib/libnvrtc.so.12")
+                : CudaInstallation.find()
+                        .orElseThrow()
+                        .torch()
+                        .library("libnvrtc.so.13")
+                        .orElseThrow();
+        // The bridge loads the compiler's second file.
+        Libtorch.load();
+        return new Nvrtc(
+                NativeLibrary.getInstance(library.toString(), Map.of(Library.OPTION_OPEN_FLAGS, RTLD_NOW_AND_LOCAL)));
     }
 }

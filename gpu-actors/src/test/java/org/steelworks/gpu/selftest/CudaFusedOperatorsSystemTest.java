@@ -25,7 +25,7 @@ import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.tensor.TensorScope;
 
-/** Runs the source of each fused kernel on the stand-in, and compares it with libtorch's operators and autograd in fp64. */
+/** Runs the source of each fused kernel on a GPU, and compares it with libtorch's operators and autograd in fp64. */
 @Tag("cuda")
 class CudaFusedOperatorsSystemTest {
     /**
@@ -40,8 +40,7 @@ class CudaFusedOperatorsSystemTest {
 
     @AfterEach
     void restoreTheStandIn() {
-        StandIn.setThreadOrder(-1);
-        StandIn.setEndBlocks(-1);
+        StandIn.restore();
     }
 
     /** If this fails after an intended change of the kernels' bits, stored runs need the old kernels too. */
@@ -49,15 +48,17 @@ class CudaFusedOperatorsSystemTest {
     @ValueSource(longs = {0, 1, 2, 5, 8})
     void everyKernelGivesItsKnownAnswerInEveryOrderOfThreads(long order) {
         StandIn.setThreadOrder(order);
-        StandIn.resetCounters();
-        OnDevice.gpu(TrainSpec.Kernels.FUSED)
-                .run(gpu -> assertThat(String.join("\n", KnownAnswers.lines(gpu)) + "\n")
-                        .isEqualTo(KernelLibrary.read("fused/known_answers.txt").replaceAll("#.*\n", "")));
-        assertThat(KernelLibrary.fusedSource().kernels())
-                .hasSize(10)
-                .allSatisfy(kernel -> assertThat(StandIn.stats().get("launches of steel::" + kernel))
-                        .as(kernel)
-                        .isPositive());
+        String expected = KernelLibrary.read("fused/known_answers.txt").replaceAll("#.*\n", "");
+
+        StandIn.checkCounts(
+                () -> OnDevice.gpu(TrainSpec.Kernels.FUSED)
+                        .run(gpu -> assertThat(String.join("\n", KnownAnswers.lines(gpu)) + "\n")
+                                .isEqualTo(expected)),
+                counts -> assertThat(KernelLibrary.fusedSource().kernels())
+                        .hasSize(10)
+                        .allSatisfy(kernel -> assertThat(counts.get("launches of steel::" + kernel))
+                                .as(kernel)
+                                .isPositive()));
     }
 
     /** The first two shapes are those of the known answers. Others end within a quad, a warp's columns or a block. */
@@ -124,6 +125,7 @@ class CudaFusedOperatorsSystemTest {
      */
     @ParameterizedTest
     @CsvSource({"4194368, 520", "4194368, 518", "134217792, 24"})
+    @Tag("stand-in")
     void theLastRowsOfTensorsWithOverTwoBillionElementsHaveTheBitsOfSmallOnes(long rows, long columns) {
         assertThat(rows * columns).isGreaterThan(1L << 31);
         OnDevice.run(cpu -> {
@@ -144,13 +146,13 @@ class CudaFusedOperatorsSystemTest {
     private static List<float[]> lastRows(KernelLibrary gpu, long rows, long columns) {
         try (TensorScope scope = new TensorScope()) {
             // A tensor that is allocated while the stand-in only counts is not filled with NaN.
-            StandIn.OnlyCounting.setComputes(false);
+            StandIn.setComputes(false);
             List<DeviceTensor> tensors = new ArrayList<>();
             try {
                 tensors.addAll(gpu.kernel("allocate")
                         .callAll(scope, scope.own(gpu.memory().integers(rows, columns)), gpu.deviceTemplate()));
             } finally {
-                StandIn.OnlyCounting.setComputes(true);
+                StandIn.setComputes(true);
             }
             tensors.add(scope.own(gpu.memory().floats(KnownAnswers.numbers(new long[] {64, 1, columns}))));
             return gpu.kernel("last_results").callAll(scope, tensors.toArray(DeviceTensor[]::new)).stream()

@@ -9,7 +9,6 @@ import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.example.MarkedToken;
@@ -35,7 +34,7 @@ import org.steelworks.gpu.train.RunDevice;
 import org.steelworks.gpu.train.StepSpecs;
 import org.steelworks.gpu.train.TrainStep;
 
-/** Trains Gemma 4 on the stand-in: its losses, its self-test and its memory. */
+/** Trains Gemma 4 on a GPU: its losses, its self-test and its memory. */
 @Tag("cuda")
 class CudaGemma4SystemTest {
     private static final int STEPS = 4;
@@ -59,7 +58,7 @@ class CudaGemma4SystemTest {
     }
 
     /**
-     * Each run on the stand-in first passes its self-test. In fp32 only the order of sums differs from the CPU. In bf16
+     * Each run on the GPU first passes its self-test. In fp32 only the order of sums differs from the CPU. In bf16
      * the two round at different points, by up to 0.4 % each time, which is 0.02 of these losses.
      */
     @ParameterizedTest
@@ -129,7 +128,7 @@ class CudaGemma4SystemTest {
      * includes the gaps between the blocks of libtorch's allocator, and the workspaces of cuBLAS.
      */
     @ParameterizedTest
-    @ExtendWith(StandIn.OnlyCounting.class)
+    @StandIn.OnlyCounting
     @CsvSource({"256, 8, , FP32", "256, 8, , BF16_MIXED", "256, 8, NF4, BF16_MIXED", "65536, 2, NF4, BF16_MIXED"})
     void thePlanHasThePeakMemory(int vocabulary, int rows, LoraSpec.BaseFormat base, TrainSpec.Precision precision) {
         int length = 1024;
@@ -163,7 +162,7 @@ class CudaGemma4SystemTest {
 
     /** The embeddings of the five layers have 640 MiB in bf16, and all other weights less than 100. */
     @Test
-    @ExtendWith(StandIn.OnlyCounting.class)
+    @StandIn.OnlyCounting
     void aQuantizedBaseLeavesTheEmbeddingsOfItsLayersOnTheHost() {
         ParameterTable table = ParameterTable.of(
                 adapted(gemma4("\"hidden_size\": 64, \"intermediate_size\": 64"), LoraSpec.BaseFormat.NF4));

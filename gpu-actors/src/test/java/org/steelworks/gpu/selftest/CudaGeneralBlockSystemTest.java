@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.example.MarkedToken;
@@ -41,7 +40,7 @@ import org.steelworks.gpu.plan.DevicePlan;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.train.RunKernels;
 
-/** Runs every core of the general block on the stand-in, where libtorch refuses nondeterministic operators. */
+/** Runs every core of the general block on a GPU, where libtorch refuses nondeterministic operators. */
 @Tag("cuda")
 class CudaGeneralBlockSystemTest {
     /**
@@ -89,7 +88,7 @@ class CudaGeneralBlockSystemTest {
 
     /** The layers have the widths of models of about one billion parameters. The stand-in counts each allocation. */
     @ParameterizedTest
-    @ExtendWith(StandIn.OnlyCounting.class)
+    @StandIn.OnlyCounting
     @CsvSource({
         "LINEAR_ATTENTION, FP32, false",
         "LINEAR_ATTENTION, BF16_MIXED, false",

@@ -17,7 +17,7 @@ import org.steelworks.gpu.train.GrpoGoldenTest;
 import org.steelworks.gpu.train.LoraGoldenTest;
 
 /**
- * Compares both sets of kernels on the stand-in with PyTorch's losses and gradients. The tolerances are those of the CPU's
+ * Compares both sets of kernels on a GPU with PyTorch's losses and gradients. The tolerances are those of the CPU's
  * tests, which derive them from PyTorch's own rounding errors.
  */
 @Tag("cuda")

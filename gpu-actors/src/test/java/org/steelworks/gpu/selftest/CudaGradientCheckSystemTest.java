@@ -8,7 +8,6 @@ import static org.steelworks.core.spec.TrainSpec.Precision.FP32;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -32,7 +31,7 @@ import org.steelworks.gpu.plan.TrainingFit;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.Placement;
 
-/** Plants faults that only a run's own rank, base format or loss reaches, and runs its self-test on the stand-in. */
+/** Plants faults that only a run's own rank, base format or loss reaches, and runs its self-test on a GPU. */
 @Tag("cuda")
 class CudaGradientCheckSystemTest {
     private static RunSetup sft(ModelSpec model, DistillSpec distill, TrainSpec.Precision precision) {
@@ -153,7 +152,7 @@ class CudaGradientCheckSystemTest {
 
     /** A shallow model with long rows leaves no room for the same micro-batch in fp32. */
     @ParameterizedTest
-    @ExtendWith(StandIn.OnlyCounting.class)
+    @StandIn.OnlyCounting
     @CsvSource({"2, 0", "2, 16", "24, 16"})
     void theReferenceFitsIntoThePlanOfTheRun(int layers, int rank) {
         ModelSpec base = PlantedFaults.MODEL.toBuilder()

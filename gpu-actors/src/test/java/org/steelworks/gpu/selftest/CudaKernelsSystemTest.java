@@ -9,15 +9,14 @@ import static org.steelworks.core.spec.TrainSpec.Precision.BF16_MIXED;
 import static org.steelworks.core.spec.TrainSpec.Precision.FP32;
 
 import java.util.EnumSet;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -42,9 +41,9 @@ import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.Placement;
 
-/** Tests kernel launch counts, memory traffic and peak memory on a simulated GPU. */
+/** Tests kernel launch counts and peak memory on a simulated GPU. */
 @Tag("cuda")
-@ExtendWith(StandIn.OnlyCounting.class)
+@StandIn.OnlyCounting
 class CudaKernelsSystemTest {
     private static final double GB = 1e9;
 
@@ -91,21 +90,8 @@ class CudaKernelsSystemTest {
     void aSteelLlmMicroBatchStaysWithinItsLaunchAndMemoryBudgets() {
         ModelSpec model = TrainingRate.STEEL_LLM;
         assertThat(ParameterTable.of(model).elements()).isEqualTo(1_122_922_770L);
-        Map<String, StandIn.Stats> snapshots = profileMicroBatch(model, 8, 2048, STOCK);
-        StandIn.Stats totals = snapshots.get("end");
-        double lmHeadTraffic = snapshots.get("after the head").memoryTrafficBytes()
-                - snapshots.get("before the head").memoryTrafficBytes();
-        System.out.printf(
-                "a micro-batch of 8 x 2048: %d launches, %.0f GB of traffic (%.0f GB in the head), %.1f GiB at the peak%n",
-                totals.launches(""),
-                totals.memoryTrafficBytes() / GB,
-                lmHeadTraffic / GB,
-                totals.get("peak device bytes") / (1 << 30));
+        StandIn.Stats totals = profileMicroBatch(model, 8, 2048, STOCK);
 
-        // Each of the 4 chunks reads or writes its 622 M logits 10 times, at 2 or 4 bytes each. With the LM head, that
-        // makes 102 GB.
-        assertThat(lmHeadTraffic).isBetween(100 * GB, 130 * GB);
-        assertThat(totals.memoryTrafficBytes()).isLessThan(400 * GB);
         assertThat(totals.launches("")).isLessThan(4_000);
         assertThat(totals.get("peak device bytes")).isLessThan(24.0 * (1 << 30));
         assertThat(totals.get("waits"))
@@ -130,7 +116,7 @@ class CudaKernelsSystemTest {
         "'softmoe_v2, raw'",
         "'softmoe_v3, senet'"
     })
-    void theFusedKernelsNeedNoMoreMemoryAndLessTrafficThanTheStockKernels(String name) {
+    void theFusedKernelsNeedNoMoreMemoryThanTheStockKernels(String name) {
         ModelSpec small = modelOf(name);
         FeedForwardSpec ffn = small.feedForward();
         ModelSpec model = small.toBuilder()
@@ -143,11 +129,10 @@ class CudaKernelsSystemTest {
                         new FeedForwardSpec(ffn.kind(), ffn.mlp(), 2048, 1, ffn.experts(), ffn.slotsPerExpert(), false))
                 .build();
 
-        StandIn.Stats stock = profileMicroBatch(model, 8, 2048, STOCK).get("end");
-        StandIn.Stats fused = profileMicroBatch(model, 8, 2048, FUSED).get("end");
+        StandIn.Stats stock = profileMicroBatch(model, 8, 2048, STOCK);
+        StandIn.Stats fused = profileMicroBatch(model, 8, 2048, FUSED);
 
         assertThat(fused.get("peak device bytes")).isLessThanOrEqualTo(stock.get("peak device bytes"));
-        assertThat(fused.memoryTrafficBytes()).isLessThan(0.8 * stock.memoryTrafficBytes());
         assertThat(fused.get("bf16 flops")).isEqualTo(stock.get("bf16 flops"));
         assertThat(fused.get("waits")).isLessThanOrEqualTo(stock.get("waits"));
     }
@@ -158,8 +143,7 @@ class CudaKernelsSystemTest {
     void theSelfTestLaunchesEveryKernelOfASteelLlmMicroBatch(TrainSpec.Kernels set) {
         ModelSpec model = TrainingRate.STEEL_LLM;
         Set<String> inTraining =
-                launchedKernels(profileMicroBatch(model.toBuilder().layers(2).build(), 8, 2048, set)
-                        .get("end"));
+                launchedKernels(profileMicroBatch(model.toBuilder().layers(2).build(), 8, 2048, set));
 
         StandIn.resetCounters();
         OnDevice.run(cpu -> TestedKernels.open(
@@ -197,29 +181,14 @@ class CudaKernelsSystemTest {
         // Attention has two matmuls forward and four backward. The causal mask halves each.
         double attention = 6 * 2.0 * model.attention().queryWidth() * length * length / 2;
 
-        assertThat(profileMicroBatch(model, 2, length, FUSED).get("end").get("bf16 flops"))
+        assertThat(profileMicroBatch(model, 2, length, FUSED).get("bf16 flops"))
                 .isEqualTo(2 * (FlopCount.ofSequence(model, length) - attention));
     }
 
-    /**
-     * Runs a micro-batch that accumulates into existing gradients. Returns the GPU counters before the LM head, after
-     * it and at the end.
-     */
-    private static Map<String, StandIn.Stats> profileMicroBatch(
-            ModelSpec model, int rows, int length, TrainSpec.Kernels set) {
+    /** Runs a micro-batch that accumulates into existing gradients, and returns the GPU's counters. */
+    private static StandIn.Stats profileMicroBatch(ModelSpec model, int rows, int length, TrainSpec.Kernels set) {
         ParameterTable table = ParameterTable.of(model);
-        Map<String, StandIn.Stats> snapshots = new HashMap<>();
-        SectionListener listener = new SectionListener() {
-            @Override
-            public void beforeForward(int section) {
-                snapshots.put("before the head", StandIn.stats());
-            }
-
-            @Override
-            public void onGradient(int section) {
-                snapshots.putIfAbsent("after the head", StandIn.stats());
-            }
-        };
+        AtomicReference<StandIn.Stats> counters = new AtomicReference<>();
         MicroBatch batch = MicroBatch.ofBlocks(new int[rows * (length + 1)], rows, length);
         CausalLmLoss loss = CausalLmLoss.plain(MicroBatch.NO_IGNORE_INDEX);
         OnDevice.gpu(set).run(gpu -> {
@@ -227,12 +196,18 @@ class CudaKernelsSystemTest {
                     DeviceVectors weights = decoder.bind(TrainingRate.weights(table, BF16_MIXED));
                     DeviceVectors gradients = decoder.deviceOnlyGradient()) {
                 StandIn.resetCounters();
-                StandIn.countingTraffic(() -> decoder.forwardBackward(
-                        batch, weights, loss, new GradientTarget(gradients, true, 1), 0, listener, () -> false));
-                snapshots.put("end", StandIn.stats());
+                decoder.forwardBackward(
+                        batch,
+                        weights,
+                        loss,
+                        new GradientTarget(gradients, true, 1),
+                        0,
+                        SectionListener.NONE,
+                        () -> false);
+                counters.set(StandIn.stats());
             }
         });
-        return snapshots;
+        return counters.get();
     }
 
     @Test
@@ -287,7 +262,9 @@ class CudaKernelsSystemTest {
             Map<String, String> items = DeviceFingerprint.items(gpu);
 
             assertThat(items).containsEntry("cuda.device", "Stand-in").containsEntry("cuda.multiprocessors", "132");
-            assertThat(items.get("cuda.cublas")).matches("12\\.\\d+\\.\\d+");
+            assertThat(items.get("cuda.cublas")).matches("13\\.\\d+\\.\\d+");
+            assertThat(items.get("libtorch")).matches("2\\.1\\d\\.\\d\\+cu13\\d");
+            assertThat(items.get("libtorch.commit")).matches("[0-9a-f]{40}");
         });
     }
 

@@ -19,7 +19,7 @@ import org.steelworks.gpu.fixture.StandIn;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.Placement;
 
-/** Tests that the CUDA kernels, run on a simulated GPU, match the CPU results. */
+/** Tests that the CUDA kernels match the CPU results. */
 @Tag("cuda")
 class CudaValuesSystemTest {
     /** Only the order of sums differs, which changes a result by about 1e-6. */
@@ -55,14 +55,12 @@ class CudaValuesSystemTest {
     @ParameterizedTest
     @CsvSource({"4, FP32", "12, FP32", "8, BF16_MIXED", "80, BF16_MIXED", "192, BF16_MIXED", "264, BF16_MIXED"})
     void matchesTheCpuForUnusualHeadSizes(int headSize, TrainSpec.Precision precision) {
-        StandIn.resetCounters();
-
-        for (TrainSpec.Kernels set : List.of(TrainSpec.Kernels.STOCK, TrainSpec.Kernels.FUSED)) {
-            assertCloseToTheCpu(List.of(CudaKernelsSystemTest.caseWithHeadSize(headSize, precision)), set);
-        }
-
-        assertThat(StandIn.stats().launches(precision == FP32 || headSize > 192 ? "fmha_cutlassB" : "flash_bwd"))
-                .isPositive();
+        List<SelfTestCase> cases = List.of(CudaKernelsSystemTest.caseWithHeadSize(headSize, precision));
+        String attention = precision == FP32 || headSize > 192 ? "fmha_cutlassB" : "flash_bwd";
+        StandIn.checkCounts(
+                () -> List.of(TrainSpec.Kernels.STOCK, TrainSpec.Kernels.FUSED)
+                        .forEach(set -> assertCloseToTheCpu(cases, set)),
+                counts -> assertThat(counts.launches(attention)).isPositive());
     }
 
     /**
@@ -81,6 +79,7 @@ class CudaValuesSystemTest {
             the factor of the head is 10 % off | BF16_MIXED | store_scaled_grad | alpha=factor | alpha=1.1 * factor | self-test: the norm of .*lm_head
             the head keeps its old gradient | BF16_MIXED | store_scaled_grad | grad.zero_() | pass | self-test: .*lm_head
             """)
+    @Tag("stand-in")
     void catchesAnInjectedKernelBug(
             String fault,
             TrainSpec.Precision precision,

@@ -5,50 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.gpu.tensor.GpuSetup.Build;
+import org.steelworks.gpu.tensor.GpuSetup.State;
 
 class GpuSetupTest {
     @Test
     void shouldIncludeTheRemedyInTheNotice() {
-        assertThat(notice(GpuSetup.of(1, "T4", 75, "12.0", Build.NONE)))
+        assertThat(notice(new GpuSetup(State.NOT_INSTALLED, 1, "T4", "")))
                 .contains("T4", "steel gpu install, then add --device cuda");
-        assertThat(notice(GpuSetup.of(1, "H800", 90, "13.0", Build.INSTALLED))).endsWith("GPU, add --device cuda");
-        assertThat(notice(GpuSetup.of(1, "T4", 75, "11.8", Build.INSTALLED))).contains("CUDA 11.8", "driver 525");
-        assertThat(notice(GpuSetup.withoutDriver("no driver", true))).contains("no driver", "driver 525");
+        assertThat(notice(new GpuSetup(State.READY, 1, "H800", ""))).endsWith("GPU, add --device cuda");
+        assertThat(notice(GpuSetup.withoutDriver("no driver", true))).contains("no driver", "install NVIDIA's driver");
         assertThat(notice(GpuSetup.withoutDriver("no driver", false))).isEmpty();
-    }
-
-    @Test
-    void aCardUsesTheFirstInstalledBuildThatSupportsIt(@TempDir Path root) throws IOException {
-        install(root, CudaBuild.CU128);
-        assertThat(buildOf(root, 70)).isEmpty();
-        assertThat(buildOf(root, 90)).contains(CudaBuild.CU128);
-        install(root, CudaBuild.CU126);
-        assertThat(buildOf(root, 90)).contains(CudaBuild.CU126);
-        assertThat(buildOf(root, 100)).contains(CudaBuild.CU128);
-        assertThat(buildOf(root, 120)).contains(CudaBuild.CU128);
-    }
-
-    private static void install(Path root, CudaBuild build) throws IOException {
-        Files.createFile(Files.createDirectories(new CudaInstallation(root, build).libtorch())
-                .resolve("libtorch_cuda.so"));
-    }
-
-    private static Optional<CudaBuild> buildOf(Path root, int capability) {
-        return CudaInstallation.forCard(root, capability).map(CudaInstallation::build);
-    }
-
-    @Test
-    void aBlackwellCardIsUsable() {
-        assertThat(GpuSetup.of(1, "RTX 5090", 120, "12.8", Build.NONE).problem())
-                .contains("steel gpu install");
-        assertThat(GpuSetup.of(1, "RTX 5090", 120, "12.8", Build.INSTALLED).ready())
-                .isTrue();
-        assertThat(GpuSetup.of(1, "RTX 5090", 120, "12.8", Build.MANUAL).ready())
-                .isTrue();
     }
 
     @Test

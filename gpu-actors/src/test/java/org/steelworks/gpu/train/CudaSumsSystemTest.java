@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.id.RunId;
@@ -26,7 +25,8 @@ import org.steelworks.gpu.plan.GpuBudget;
  * simulated GPU.
  */
 @Tag("cuda")
-@ExtendWith(StandIn.OnlyCounting.class)
+@Tag("stand-in")
+@StandIn.OnlyCounting
 class CudaSumsSystemTest {
     private static final int LEAVES = 4;
     private static final int LENGTH = 8;

@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.FeedForwardSpec;
@@ -21,7 +20,8 @@ import org.steelworks.gpu.fixture.StandIn;
  * the long version, pass {@code -Dsteel.cuda.micro-batches=200000 -Dsteel.cuda.losses=20}.
  */
 @Tag("cuda")
-@ExtendWith(StandIn.OnlyCounting.class)
+@Tag("stand-in")
+@StandIn.OnlyCounting
 class CudaMemorySystemTest {
     private static final int MICRO_BATCHES = Integer.getInteger("steel.cuda.micro-batches", 4_500);
     private static final int KILLS = Integer.getInteger("steel.cuda.losses", 2);

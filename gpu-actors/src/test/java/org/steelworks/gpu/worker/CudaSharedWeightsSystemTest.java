@@ -3,23 +3,18 @@ package org.steelworks.gpu.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.sun.jna.Pointer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -33,12 +28,11 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.MuonSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.spec.TrainSpec.Precision;
-import org.steelworks.core.tensor.HostTraffic;
-import org.steelworks.core.tensor.HostTraffic.Pass;
 import org.steelworks.gpu.fixture.StandIn;
 
 /** Tests the workers of a machine that load their GPUs from one copy of the weights. One worker is the reference. */
 @Tag("cuda")
+@Tag("stand-in")
 @Timeout(600)
 class CudaSharedWeightsSystemTest {
     private static final ModelSpec MODEL = ModelSpec.builder()
@@ -50,19 +44,9 @@ class CudaSharedWeightsSystemTest {
             .feedForward(FeedForwardSpec.swiGlu(24))
             .build();
 
-    private final Set<Pass> passes = ConcurrentHashMap.newKeySet();
+    private final Set<FaultPoint> reached = ConcurrentHashMap.newKeySet();
 
     private record Result(List<Decision> decisions, Digest128 state) {}
-
-    @BeforeEach
-    void observe() {
-        HostTraffic.observe((pass, bucket, bytes) -> passes.add(pass));
-    }
-
-    @AfterEach
-    void stopObserving() {
-        HostTraffic.observe(HostTraffic.Observer.NONE);
-    }
 
     @Test
     void shouldKeepItsBitsWhileWorkersAreLostAndJoin() throws Exception {
@@ -71,6 +55,7 @@ class CudaSharedWeightsSystemTest {
         double pinnedBefore = StandIn.stats().get("locked bytes");
 
         try (LocalRun run = LocalRun.overNetwork(setup, 3, 2, 3, Map.of())) {
+            run.faults = reached::add;
             run.runUntil(2);
             assertShared(3);
             run.kill(1, 1);
@@ -124,22 +109,25 @@ class CudaSharedWeightsSystemTest {
         Result alone = alone(setup);
 
         try (LocalRun run = new LocalRun(setup, 3, 2, false)) {
+            run.faults = reached::add;
             assertThat(finish(run)).isEqualTo(alone);
         }
-        assertThat(passes).contains(Pass.WEIGHT_COPY).doesNotContain(Pass.REPLICA_UPDATE);
+        assertThat(reached)
+                .as("no weights were shared, and every update was awaited")
+                .isEmpty();
     }
 
     /** A worker has four leaves, and only the last writes to the host. A leaf has two backward passes of attention. */
     @Test
     void shouldComputeLeavesWhileReplicasAreUpdated() throws Exception {
         AtomicBoolean released = new AtomicBoolean();
-        HostTraffic.observe((pass, bucket, bytes) -> {
-            if (pass == Pass.REPLICA_UPDATE) {
-                passes.add(pass);
-                await().atMost(Duration.ofMinutes(1)).until(released::get);
-            }
-        });
         try (LocalRun run = new LocalRun(setup(MODEL, Precision.BF16_MIXED, null, 3), 2, 2)) {
+            run.faults = point -> {
+                if (point == FaultPoint.BEFORE_REPLICA_UPDATE) {
+                    reached.add(point);
+                    await().atMost(Duration.ofMinutes(1)).until(released::get);
+                }
+            };
             run.awaitIdle(0, 1);
             run.awaitIdle(1, 1);
             StandIn.resetCounters();
@@ -152,54 +140,51 @@ class CudaSharedWeightsSystemTest {
 
             run.runToEnd();
 
-            assertThat(passes)
+            assertThat(reached)
                     .as("an update that ended only after those leaves")
-                    .contains(Pass.REPLICA_UPDATE);
+                    .contains(FaultPoint.BEFORE_REPLICA_UPDATE);
         }
     }
 
     /** Both workers hold every bucket, and compute the same wrong gradients. */
     @Test
     void shouldFindADamagedCopyInAnAudit() throws Exception {
-        AtomicReference<FileChannel> copy = new AtomicReference<>();
         try (LocalRun run = new LocalRun(setup(MODEL, Precision.FP32, null, 9), 2, 2)) {
-            HostTraffic.observe((pass, bucket, bytes) -> damage(copy, pass));
+            run.faults = CudaSharedWeightsSystemTest::damage;
 
             run.runToEnd();
 
             assertThat(run.pendingRollbackReason()).contains("weights");
             assertThat(run.decisions).hasSizeLessThan(3);
-        } finally {
-            if (copy.get() != null) {
-                copy.get().close();
-            }
         }
     }
 
-    /** Opens the file while it has a name. Its first weight, which follows a page of header, is then kept at 1. */
-    private static synchronized void damage(AtomicReference<FileChannel> copy, Pass pass) {
-        try {
-            if (copy.get() == null && pass == Pass.SUM) {
-                copy.set(FileChannel.open(Path.of(mappings().findFirst().orElseThrow()), StandardOpenOption.WRITE));
-            } else if (pass == Pass.WEIGHT_COPY && copy.get() != null) {
-                copy.get().write(ByteBuffer.wrap(new byte[] {0, 0, (byte) 0x80, 0x3f}), 4096);
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+    /** Keeps the first shared weight at 1. It follows a page of header, and its file has no name any more. */
+    private static void damage(FaultPoint point) {
+        if (point == FaultPoint.AFTER_SHARING_WEIGHTS) {
+            String mapping = mappingLines().findFirst().orElseThrow();
+            new Pointer(Long.parseUnsignedLong(mapping.substring(0, mapping.indexOf('-')), 16)).setFloat(4096, 1);
         }
     }
 
-    private void assertShared(int workers) throws IOException {
+    private void assertShared(int workers) {
         assertThat(mappings().distinct()).singleElement().asString().endsWith("(deleted)");
         assertThat(mappings().count()).isGreaterThanOrEqualTo(workers);
-        assertThat(passes).contains(Pass.REPLICA_UPDATE);
+        assertThat(reached).contains(FaultPoint.BEFORE_REPLICA_UPDATE);
     }
 
     /** The file of each mapping of shared weights in this process. */
-    private static Stream<String> mappings() throws IOException {
-        return Files.readAllLines(Path.of("/proc/self/maps")).stream()
-                .filter(line -> line.contains("/group-weights-"))
-                .map(line -> line.substring(line.indexOf('/')));
+    private static Stream<String> mappings() {
+        return mappingLines().map(line -> line.substring(line.indexOf('/')));
+    }
+
+    private static Stream<String> mappingLines() {
+        try {
+            return Files.readAllLines(Path.of("/proc/self/maps")).stream()
+                    .filter(line -> line.contains("/group-weights-"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static Result alone(RunSetup setup) throws Exception {

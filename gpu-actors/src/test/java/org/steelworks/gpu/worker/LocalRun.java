@@ -20,6 +20,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.steelworks.core.aeron.AeronSettings;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.aeron.MediaDriverOwner;
@@ -94,6 +95,9 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
     /** If set, this worker gets Leave when it next decides a step, and so before that step's update ends. */
     private final AtomicReference<WorkerEngine> leavesAtDecision = new AtomicReference<>();
+
+    /** Called by every worker, on its own threads. */
+    volatile Consumer<FaultPoint> faults = point -> {};
 
     private boolean ended;
     private String failure;
@@ -497,6 +501,11 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         @Override
         public boolean overlapsUpdates(RunSetup runSetup) {
             return overlapsUpdates || WorkerDependencies.super.overlapsUpdates(runSetup);
+        }
+
+        @Override
+        public void onFaultPoint(FaultPoint point) {
+            faults.accept(point);
         }
 
         @Override

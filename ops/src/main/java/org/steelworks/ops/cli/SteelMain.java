@@ -4,7 +4,6 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Optional;
-import org.steelworks.gpu.tensor.CudaInstallation;
 import org.steelworks.ops.cli.cluster.VersionCommand;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.FailureMessage;
@@ -65,7 +64,6 @@ public final class SteelMain implements Runnable, Invocation {
     }
 
     public static void main(String[] arguments) {
-        CudaInstallation.selectRuntime();
         String refusal = ProcessLimits.refusal();
         if (!refusal.isEmpty()) {
             System.err.println("steel: " + refusal);

@@ -34,7 +34,9 @@ class SettingsReferenceTest {
         page.row(
                 "`STEEL_CUDA_DIR`",
                 "The folder of `steel gpu install` (default: `steelworks/cuda` in `XDG_DATA_HOME` or `~/.local/share`)");
-        page.row("`STEEL_TORCH_INDEX_URL`", "A mirror of PyTorch's own package index, for `steel gpu install`");
+        page.row(
+                "`STEEL_CPU_LIBTORCH`",
+                "`installed` gives CPU runs [the PyTorch of GPU runs](gpu.md#installation) too");
         page.row(
                 "`STEEL_GPU_PINNING`, `STEEL_GPU_BINDING`",
                 "[Pinned memory, and the CPUs of GPU workers](gpu.md#idle-gpus)");

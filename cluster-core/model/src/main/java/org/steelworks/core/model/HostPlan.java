@@ -4,7 +4,7 @@ import org.steelworks.core.spec.TrainSpec;
 
 /**
  * The host memory traffic of a step on GPUs, for which they wait. A machine's workers share its memory bandwidth, so
- * more of them can make a step slower. {@code bench/gpu_step.py} counts the same bytes with real workers. Pure.
+ * more of them can make a step slower. Pure.
  *
  * @param workers the run's workers
  * @param workersOnMachine those of one machine

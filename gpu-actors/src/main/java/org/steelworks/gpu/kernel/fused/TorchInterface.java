@@ -1,6 +1,5 @@
 package org.steelworks.gpu.kernel.fused;
 
-import ai.djl.pytorch.jni.LibUtils;
 import com.sun.jna.Callback;
 import com.sun.jna.FunctionMapper;
 import com.sun.jna.Library;
@@ -8,12 +7,12 @@ import com.sun.jna.Memory;
 import com.sun.jna.Native;
 import com.sun.jna.NativeLibrary;
 import com.sun.jna.Pointer;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.steelworks.gpu.tensor.DeviceMissingException;
+import org.steelworks.gpu.tensor.Libtorch;
 
 /**
  * libtorch's C interface for operators of other libraries. The functions with the prefix {@code get} write their result
@@ -40,8 +39,7 @@ final class TorchInterface {
     private static NativeLibrary library(String file) {
         FunctionMapper names = (library, method) ->
                 "aoti_torch_" + method.getName().replaceAll("([A-Z])", "_$1").toLowerCase(Locale.ROOT);
-        return NativeLibrary.getInstance(
-                Path.of(LibUtils.getLibtorchPath(), file).toString(), Map.of(Library.OPTION_FUNCTION_MAPPER, names));
+        return NativeLibrary.getInstance(Libtorch.library(file), Map.of(Library.OPTION_FUNCTION_MAPPER, names));
     }
 
     /** Defines {@code torch.ops.steel.NAME} for CUDA tensors, for the rest of the process. */

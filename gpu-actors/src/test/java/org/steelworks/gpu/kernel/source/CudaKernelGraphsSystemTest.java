@@ -15,6 +15,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.gpu.bridge.CudaInstallation;
 import org.steelworks.gpu.fixture.KeptKernels;
 import org.steelworks.gpu.kernel.KernelLibrary;
 
@@ -23,6 +24,7 @@ import org.steelworks.gpu.kernel.KernelLibrary;
  * GPU computes the same bits. Reading a graph needs the PyTorch that the stand-in for a GPU installs.
  */
 @Tag("cuda")
+@Tag("stand-in")
 class CudaKernelGraphsSystemTest {
     @TempDir
     private Path dir;
@@ -55,11 +57,8 @@ class CudaKernelGraphsSystemTest {
     }
 
     private String compare(KernelSource source, Collection<String> kernels) throws IOException, InterruptedException {
-        // PYTORCH_LIBRARY_PATH is VENV/lib/python3.N/site-packages/torch/lib.
-        Path python = Path.of(System.getenv("PYTORCH_LIBRARY_PATH"), "../../../../../bin/python")
-                .normalize();
         List<String> command = new ArrayList<>(List.of(
-                python.toString(),
+                CudaInstallation.find().orElseThrow().torch().python(),
                 "../tools/compare_kernel_graphs.py",
                 Files.write(dir.resolve("released.pt"), KernelArchive.bytes(KeptKernels.released()))
                         .toString(),

@@ -1,16 +1,21 @@
 package org.steelworks.ops.cli.cluster;
 
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.steelworks.core.io.Disk;
-import org.steelworks.gpu.tensor.CudaBuild;
-import org.steelworks.gpu.tensor.CudaDriver;
-import org.steelworks.gpu.tensor.CudaInstallation;
+import org.steelworks.gpu.bridge.CudaInstallation;
+import org.steelworks.gpu.bridge.InstalledTorch;
+import org.steelworks.gpu.bridge.TorchBuild;
 import org.steelworks.gpu.tensor.GpuSetup;
+import org.steelworks.ops.admin.cuda.BridgeCompiler;
 import org.steelworks.ops.admin.cuda.CudaInstaller;
 import org.steelworks.ops.admin.cuda.IndexSettings;
+import org.steelworks.ops.admin.cuda.TorchChoice;
+import org.steelworks.ops.admin.cuda.TorchDownload;
 import org.steelworks.ops.admin.cuda.Wheel;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Invocation;
@@ -40,93 +45,98 @@ public final class GpuCommand implements Runnable {
 
     @Command(
             name = "install",
-            description = "Download and install the CUDA build of libtorch that this machine's GPUs need.",
+            description = "Set Steelworks up for the PyTorch that this machine has, or download one.",
             mixinStandardHelpOptions = true,
             footer = {
                 "",
-                "Uses the package mirror that is configured for pip or uv. Installs into STEEL_CUDA_DIR"
-                        + " (default: ~/.local/share/steelworks/cuda). Run it again to resume or repair an installation."
+                "Uses the PyTorch of python3 if it is 2.11 or newer and for CUDA 12 or 13. Otherwise it downloads a tested"
+                        + " one from the package mirror that is configured for pip or uv. It then compiles a small library,"
+                        + " which needs g++ and a JDK, but no GPU. Installs into STEEL_CUDA_DIR (default:"
+                        + " ~/.local/share/steelworks/cuda). Run it again to resume or repair an installation, and after an"
+                        + " upgrade of PyTorch or Steelworks."
             })
     int install(
             @Option(
-                            names = "--force",
-                            description = "Install even without a usable GPU, such as for a container image.")
-                    boolean force,
+                            names = "--python",
+                            paramLabel = "PATH",
+                            description = "Use the PyTorch of this Python, or of this virtual environment.")
+                    String python,
+            @Option(names = "--download", description = "Use the tested PyTorch, even if python3 has one.")
+                    boolean download,
             @Option(
-                            names = "--cuda",
-                            paramLabel = "VERSION",
-                            description =
-                                    "12.6 or 12.8 (default: 12.8 for a card with a compute capability above 9.0, otherwise 12.6).")
-                    String cudaVersion)
+                            names = "--force",
+                            description = "Install even if this machine's GPU or driver cannot run that PyTorch.")
+                    boolean force)
             throws IOException {
+        if (python != null && (download || python.isBlank())) {
+            throw new CommandFailure(CommandFailure.USAGE, "give either --python with a path, or --download");
+        }
+        if (!System.getProperty("os.arch").equals("amd64")) {
+            throw new CommandFailure(
+                    CommandFailure.FAILED, "GPUs are supported only on x86-64; use the CPU on this machine");
+        }
         Path root = CudaInstallation.rootFromEnvironment()
-                .filter(candidate -> !candidate.toString().matches(".*[:;].*"))
-                .orElseThrow(() -> new CommandFailure(
-                        CommandFailure.USAGE,
-                        "set " + CudaInstallation.VARIABLE + " to a folder without : or ; in its path"));
-        if (!force) {
-            requireUsableGpu();
+                .orElseThrow(() ->
+                        new CommandFailure(CommandFailure.USAGE, "set " + CudaInstallation.VARIABLE + " to a folder"));
+        Optional<InstalledTorch> previous = CudaInstallation.read(root).map(CudaInstallation::torch);
+        TorchChoice choice = new TorchChoice(build -> force ? Optional.empty() : whyNotHere(build));
+        boolean changed;
+        try (InstallProgress progress = new InstallProgress(Invocation.of(spec))) {
+            Optional<InstalledTorch> found = python != null
+                    ? Optional.of(choice.named(python))
+                    : choice.firstUsable(download ? List.of() : usualPythons(previous), progress::note);
+            CudaInstaller installer = new CudaInstaller(
+                    root,
+                    () -> BridgeCompiler.find(System.getenv(), Path.of(System.getProperty("java.home"))),
+                    progress::note);
+            if (found.isEmpty()) {
+                choice.requireRunnable(TorchDownload.BUILD);
+            }
+            changed = found.isPresent() ? installer.install(found.get()) : installer.install(download(root, progress));
         }
-        for (CudaBuild build : cudaVersion == null ? neededBuilds() : List.of(namedBuild(cudaVersion))) {
-            installBuild(new CudaInstallation(root, build));
-        }
-        spec.commandLine()
-                .getOut()
-                .println(
-                        GpuSetup.Build.detect().isManual()
-                                ? "PYTORCH_LIBRARY_PATH overrides them. To use them, unset it and PYTORCH_FLAVOR."
-                                : "Test the GPU with: steel doctor --gpu");
+        report(CudaInstallation.read(root).orElseThrow(), previous, changed);
         return 0;
     }
 
-    private void installBuild(CudaInstallation installation) throws IOException {
-        CudaInstaller installer = new CudaInstaller(
-                installation, Wheel.pinned(installation.build()), () -> Disk.freeBytes(installation.root()));
-        boolean intact = installer.isIntact();
-        if (!intact) {
-            try (InstallProgress progress = new InstallProgress(Invocation.of(spec))) {
-                installer.install(
-                        IndexSettings.read(HubSettings.ofProcess(), Path.of("/etc"), installation.build()), progress);
-            }
-        }
-        spec.commandLine()
-                .getOut()
-                .println("The CUDA libraries are " + (intact ? "already" : "now") + " installed in "
-                        + installation.root() + " (CUDA " + installation.build().cudaVersion() + ")");
+    /** A machine without a working driver can install any build. */
+    private static Optional<String> whyNotHere(TorchBuild build) {
+        return Optional.of(GpuSetup.detectFor(build))
+                .filter(setup -> setup.count() > 0 && !setup.ready())
+                .map(GpuSetup::problem);
     }
 
-    /** Returns the preferred build of each visible card. A machine without a usable one gets the build on PyPI. */
-    private static List<CudaBuild> neededBuilds() {
-        return GpuSetup.detectForBuild(GpuSetup.Build.INSTALLED).ready()
-                ? CudaDriver.capabilities().stream()
-                        .flatMap(card -> CudaBuild.supporting(card).stream().limit(1))
-                        .distinct()
-                        .toList()
-                : List.of(CudaBuild.CU126);
+    private static List<String> usualPythons(Optional<InstalledTorch> previous) {
+        return Stream.concat(Stream.of("python3"), previous.map(InstalledTorch::python).stream())
+                .filter(python -> !python.isEmpty())
+                .toList();
     }
 
-    private static CudaBuild namedBuild(String cudaVersion) {
-        return Stream.of(CudaBuild.values())
-                .filter(build -> build.cudaVersion().equals(cudaVersion))
-                .findFirst()
-                .orElseThrow(() -> new CommandFailure(
-                        CommandFailure.USAGE, "--cuda " + cudaVersion + ": there is no such build; give 12.6 or 12.8"));
+    private static TorchDownload download(Path root, InstallProgress progress) throws IOException {
+        return new TorchDownload(
+                root,
+                Wheel.pinned(),
+                () -> IndexSettings.read(HubSettings.ofProcess(), Path.of("/etc")),
+                () -> Disk.freeBytes(root),
+                progress);
     }
 
-    private static void requireUsableGpu() {
-        if (!System.getProperty("os.arch").equals("amd64")) {
-            throw new CommandFailure(
-                    CommandFailure.FAILED, "the CUDA libraries are for x86-64 only; use the CPU on this machine");
-        }
-        GpuSetup setupAfterInstall = GpuSetup.detectForBuild(GpuSetup.Build.INSTALLED);
-        if (!setupAfterInstall.ready()) {
-            throw new CommandFailure(
-                    CommandFailure.FAILED,
-                    setupAfterInstall.problem() + ", or add --force to install for another machine");
-        }
+    private void report(CudaInstallation installation, Optional<InstalledTorch> previous, boolean changed) {
+        PrintWriter out = spec.commandLine().getOut();
+        TorchBuild build = installation.torch().build();
+        out.println("GPU support is " + (changed ? "now" : "already") + " installed in " + installation.root());
+        out.println("It uses " + build.name() + " in " + installation.torch().folder());
+        previous.map(InstalledTorch::build)
+                .filter(old -> !old.equals(build))
+                .ifPresent(old ->
+                        out.println("A GPU run that began with " + old.name() + " continues with --new-chapter."));
+        GpuSetup setup = GpuSetup.detect();
+        out.println(
+                setup.ready()
+                        ? "Test the GPU with: steel doctor --gpu"
+                        : "No GPU can be used here yet: " + setup.problem());
     }
 
-    private static final class InstallProgress implements CudaInstaller.Progress, AutoCloseable {
+    private static final class InstallProgress implements TorchDownload.Progress, AutoCloseable {
         private final Invocation invocation;
         private final ProgressLine downloading;
         private ProgressLine unpacking;

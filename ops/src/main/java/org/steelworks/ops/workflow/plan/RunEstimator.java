@@ -9,6 +9,7 @@ import java.util.stream.IntStream;
 import org.steelworks.core.aeron.AeronSettings;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.generation.RankPlan;
+import org.steelworks.core.model.FlopCount;
 import org.steelworks.core.model.HostPlan;
 import org.steelworks.core.model.IdleAdvice;
 import org.steelworks.core.model.ParameterTable;
@@ -117,6 +118,7 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
                 train.steps(),
                 rows * sequenceLength,
                 tokens,
+                FlopCount.ofSequence(table.spec(), sequenceLength) / sequenceLength,
                 hostMemory(needs.host(), lora),
                 machine(new MachineMemory(run, needs.host(), workers, layout.workersPerMachine()), throughput != null),
                 train.device() == TrainSpec.Device.CUDA ? gpuMemory(needs, gpu) : null,

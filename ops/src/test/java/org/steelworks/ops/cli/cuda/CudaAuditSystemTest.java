@@ -17,6 +17,7 @@ import org.steelworks.ops.cli.TrainedRun;
 import org.steelworks.ops.run.files.AuditFile;
 
 @Tag("cuda")
+@Tag("stand-in")
 @Timeout(1200)
 class CudaAuditSystemTest {
     @Test

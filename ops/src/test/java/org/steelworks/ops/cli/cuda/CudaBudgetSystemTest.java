@@ -32,6 +32,7 @@ import org.steelworks.ops.cli.SteelProcess;
  * Tests GPU memory budgeting with an 8B-parameter model on a mock 24 GiB GPU, which tracks memory but computes nothing.
  */
 @Tag("cuda")
+@Tag("stand-in")
 class CudaBudgetSystemTest {
     /** A generous timeout that only catches hung commands. */
     private static final Duration DEADLINE = Duration.ofMinutes(10);

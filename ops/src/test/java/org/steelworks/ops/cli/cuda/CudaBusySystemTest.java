@@ -16,6 +16,7 @@ import org.steelworks.ops.testkit.TinyModel;
 
 /** Lets another program take and free the memory of a node's only GPU, which has 900 MiB. */
 @Tag("cuda")
+@Tag("stand-in")
 class CudaBusySystemTest {
     private static final String WAITS =
             "the job waits for the GPU memory of 1 busy worker.*control/w0: other programs.*";

@@ -6,9 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -28,7 +26,6 @@ import org.assertj.core.data.Percentage;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -44,6 +41,7 @@ import org.steelworks.ops.testkit.TinyModel;
  * describes the files of the emulator (the CUDA stand-in).
  */
 @Tag("cuda")
+@Tag("stand-in")
 class CudaCommandsSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     /** A generous timeout that only a hung command reaches. */
@@ -60,7 +58,6 @@ class CudaCommandsSystemTest {
     private Path folder;
 
     private final Map<String, String> environment = new HashMap<>();
-    private final List<String> unsetVariables = new ArrayList<>();
     private final List<Process> processes = new ArrayList<>();
 
     @AfterEach
@@ -270,7 +267,6 @@ class CudaCommandsSystemTest {
                     .isEqualTo(1);
         });
         assertThat(report.path("pinning_bytes_per_second").asDouble()).isPositive();
-        assertThat(report.path("small_product_seconds")).hasSize(2).allMatch(seconds -> seconds.asDouble() > 0);
         assertThat(report.at("/speed/micro_batch").asInt()).isEqualTo(8);
         assertThat(report.at("/device/cuda.device").asText()).isEqualTo("Stand-in");
         assertWorkOfAStep(report.at("/speed/step/parts"));
@@ -330,53 +326,6 @@ class CudaCommandsSystemTest {
                 .isCloseTo(2 * 1.12e9, rounding);
     }
 
-    @Test
-    void gpuInstallAsksForTheBuildThatTheCardNeeds() throws Exception {
-        HttpServer emptyIndex = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
-        emptyIndex.start();
-        try {
-            String url = "http://127.0.0.1:" + emptyIndex.getAddress().getPort();
-            unsetVariables.addAll(List.of(
-                    "PYTORCH_LIBRARY_PATH", "PYTORCH_FLAVOR", "PIP_EXTRA_INDEX_URL", "UV_INDEX", "UV_EXTRA_INDEX_URL"));
-            environment.putAll(Map.of(
-                    "STEEL_CUDA_DIR",
-                    folder.resolve("cuda").toString(),
-                    "PIP_CONFIG_FILE",
-                    "/dev/null",
-                    "PIP_INDEX_URL",
-                    url,
-                    "STEEL_TORCH_INDEX_URL",
-                    url,
-                    "STAND_IN_DRIVER",
-                    "12.8"));
-            for (Map.Entry<String, String> card :
-                    Map.of("h800", "12.6", "5090", "12.8").entrySet()) {
-                environment.put("STAND_IN_CARD", card.getKey());
-                assertThat(start("gpu", "install").waitFor()).as(output()).isEqualTo(1);
-                assertThat(output()).contains("does not offer nvidia_cublas_cu12-" + card.getValue());
-            }
-        } finally {
-            emptyIndex.stop(0);
-        }
-    }
-
-    /** Downloads the pinned libraries from the package index that pip would use. */
-    @Test
-    @Timeout(3600)
-    void gpuInstallSetsUpTheLibrariesThatTrainingLoads() throws Exception {
-        unsetVariables.addAll(List.of("PYTORCH_LIBRARY_PATH", "PYTORCH_FLAVOR"));
-        environment.put("STEEL_CUDA_DIR", folder.resolve("cuda").toString());
-
-        assertThat(start("gpu", "install").waitFor()).as(output()).isZero();
-        assertThat(output()).contains("now installed", "steel doctor --gpu");
-        assertSucceeds(start("gpu", "install"));
-        assertThat(output()).contains("already installed");
-
-        assertSucceeds(train(TinyRun.write(folder, 3), "--workers", 1, "--threads", 1));
-        assertThat(run().steps()).isEqualTo(3);
-        assertThat(processesThatLaunched("flash_bwd")).isEqualTo(1);
-    }
-
     private Path injectCudaError(int gpu, int error, int afterLaunches) throws IOException {
         return Files.writeString(folder.resolve("fault-" + gpu), error + " " + afterLaunches);
     }
@@ -422,7 +371,6 @@ class CudaCommandsSystemTest {
                 .redirectOutput(folder.resolve("said").toFile());
         builder.environment().put("STAND_IN_FOLDER", folder.toString());
         builder.environment().putAll(environment);
-        unsetVariables.forEach(builder.environment()::remove);
         Process process = builder.start();
         processes.add(process);
         return process;

@@ -25,6 +25,7 @@ import org.steelworks.ops.testkit.TinyModel;
 
 /** Runs commands on one emulated GPU in exclusive-process mode, where only one process may have a CUDA context. */
 @Tag("cuda")
+@Tag("stand-in")
 class CudaExclusiveSystemTest {
     /** Only a hung command reaches this. */
     private static final Duration TIMEOUT = Duration.ofMinutes(10);

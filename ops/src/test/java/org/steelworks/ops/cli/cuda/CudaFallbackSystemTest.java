@@ -17,12 +17,17 @@ import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.io.Disk;
+import org.steelworks.gpu.bridge.CudaInstallation;
+import org.steelworks.gpu.bridge.InstalledTorch;
+import org.steelworks.ops.admin.cuda.BridgeCompiler;
+import org.steelworks.ops.admin.cuda.CudaInstaller;
 import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.cli.SteelProcess;
 import org.steelworks.ops.cli.TinyRun;
 
 /** Tests which kernels a real run takes on the stand-in when the fused ones fail, and that it keeps them. */
 @Tag("cuda")
+@Tag("stand-in")
 @Timeout(300)
 class CudaFallbackSystemTest {
     private static final int STEPS = 6;
@@ -100,31 +105,31 @@ class CudaFallbackSystemTest {
 
     @Test
     void withoutNvrtcARunWarnsUnlessItDemandsTheFusedKernels() throws Exception {
-        Map<String, String> environment =
-                Map.of("PYTORCH_LIBRARY_PATH", libtorchWithoutNvrtc().toString());
+        Map<String, String> environment = installWithoutNvrtc();
 
         Output demanding = train(folder, environment, "--set=train.kernels=fused");
         assertThat(demanding.exitCode).as(demanding.text).isEqualTo(1);
         assertThat(demanding.text)
-                .contains("the run needs the fused kernels", "NVRTC cannot be loaded", "another folder");
+                .contains(
+                        "the run needs the fused kernels", "NVRTC (libnvrtc.so.13) cannot be loaded", "another folder");
         Disk.delete(run());
 
         assertThat(succeeds(train(folder, environment)))
-                .contains(WARNING, "NVRTC cannot be loaded", "steel gpu install");
+                .contains(WARNING, "NVRTC (libnvrtc.so.13) cannot be loaded", "steel gpu install");
         assertThat(Steel.hash(run())).isEqualTo(stockHash);
     }
 
-    /** The one file that names NVRTC is copied, because the linker would find NVRTC beside the target of a link. */
-    private Path libtorchWithoutNvrtc() throws IOException {
-        Path libtorch = Files.createDirectories(folder.resolve("packages/torch/lib"));
-        for (Path file : Disk.list(Path.of(System.getenv("PYTORCH_LIBRARY_PATH")))) {
-            if (file.toString().contains("_nvrtc")) {
-                Files.copy(file, libtorch.resolve(file.getFileName()));
-            } else {
-                Files.createSymbolicLink(libtorch.resolve(file.getFileName()), file);
-            }
-        }
-        return libtorch;
+    /** Installs for the stand-in's PyTorch without the folders of NVIDIA's libraries, and returns the setting for it. */
+    private Map<String, String> installWithoutNvrtc() throws IOException {
+        InstalledTorch whole = CudaInstallation.find().orElseThrow().torch();
+        Path root = folder.resolve("cuda");
+        new CudaInstaller(root, () -> BridgeCompiler.find(Map.of(), Path.of(System.getProperty("java.home"))), _ -> {})
+                .install(new InstalledTorch(
+                        whole.build(),
+                        whole.python(),
+                        whole.folder(),
+                        List.of(whole.folder().resolve("lib"))));
+        return Map.of(CudaInstallation.VARIABLE, root.toString());
     }
 
     @Test

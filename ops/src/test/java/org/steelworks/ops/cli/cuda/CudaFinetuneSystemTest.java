@@ -28,6 +28,7 @@ import org.steelworks.ops.testkit.TinyModel;
  * Tests {@code finetune} and {@code quickstart}, which select their device automatically, on one emulated 24 GiB GPU.
  */
 @Tag("cuda")
+@Tag("stand-in")
 class CudaFinetuneSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     /** Only a hung command reaches this. The 8B model takes over 20 minutes on a slow and busy machine. */
@@ -109,7 +110,7 @@ class CudaFinetuneSystemTest {
 
     @Test
     void rejectsCudaIfGpuSupportIsNotInstalled() throws Exception {
-        environment.put("PYTORCH_LIBRARY_PATH", folder.toString());
+        environment.putAll(Map.of("STEEL_CUDA_DIR", folder.toString(), "STEEL_CPU_LIBTORCH", "bundled"));
 
         assertThat(finetune(1, largeModel(), "out", "--device=cuda")).contains("steel gpu install");
         assertThat(folder.resolve("out")).doesNotExist();

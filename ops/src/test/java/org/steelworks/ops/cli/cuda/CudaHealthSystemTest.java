@@ -22,6 +22,7 @@ import org.steelworks.ops.cli.TinyRun;
 
 /** Reads the stand-in's NVML through real nodes. {@code gpu-actors/src/test/cuda/README.md} describes its files. */
 @Tag("cuda")
+@Tag("stand-in")
 class CudaHealthSystemTest {
     @TempDir
     private Path folder;

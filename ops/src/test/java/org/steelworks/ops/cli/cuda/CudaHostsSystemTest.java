@@ -23,6 +23,7 @@ import org.steelworks.ops.cli.TrainedRun;
 
 /** Moves a GPU run between hosts with different CPUs. */
 @Tag("cuda")
+@Tag("stand-in")
 @Timeout(1200)
 class CudaHostsSystemTest {
 

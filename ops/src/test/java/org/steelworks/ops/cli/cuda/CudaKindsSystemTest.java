@@ -23,6 +23,7 @@ import org.steelworks.ops.cli.TrainedRun;
 
 /** Runs jobs on two nodes whose GPUs differ. The stand-in's cards have one name, and different numbers of multiprocessors. */
 @Tag("cuda")
+@Tag("stand-in")
 @Timeout(1200)
 class CudaKindsSystemTest {
     @Test

@@ -26,6 +26,7 @@ import org.steelworks.ops.testkit.TinyWrapper;
 
 /** Tests which processes of real QLoRA runs launch the fused kernel for NF4, and that it changes no bit of a run. */
 @Tag("cuda")
+@Tag("stand-in")
 @Timeout(600)
 class CudaNf4RunsSystemTest {
     private static final String WRONG_ADDRESSES = "words.columns - 1;\nwords.columns;\n";

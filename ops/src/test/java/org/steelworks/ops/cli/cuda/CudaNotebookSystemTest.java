@@ -19,14 +19,16 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.gpu.bridge.CudaInstallation;
 import org.steelworks.ops.testkit.TinyModel;
 
 /**
  * Executes every cell of the notebook for a borrowed GPU with Jupyter, on an emulated T4. The notebook clones and
- * builds this checkout, and downloads Maven and the CUDA libraries. {@code apt-get} and {@code sudo} are replaced, and
+ * builds this checkout, downloads Maven, and finds the PyTorch of the stand-in. {@code apt-get} and {@code sudo} are replaced, and
  * the machine's own Maven is hidden.
  */
 @Tag("cuda")
+@Tag("stand-in")
 class CudaNotebookSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String NOTEBOOK = "borrowed-gpu.ipynb";
@@ -55,12 +57,11 @@ class CudaNotebookSystemTest {
         environment.put("JUPYTER_DATA_DIR", folder.resolve("jupyter").toString());
         environment.put("STEEL_CUDA_DIR", folder.resolve("cuda").toString());
 
-        // The notebook must find its own libtorch, and the launcher must set what cuBLAS needs.
-        List.of("PYTORCH_LIBRARY_PATH", "PYTORCH_FLAVOR", "CUBLAS_WORKSPACE_CONFIG", "NVIDIA_TF32_OVERRIDE")
-                .forEach(environment::remove);
-        // The launcher puts the real CUDA runtime first, but DJL must count devices through the stand-in's.
-        String standIn = environment.get("LD_LIBRARY_PATH").split(":", -1)[0];
-        environment.put("JDK_JAVA_OPTIONS", "-Djna.library.path=" + standIn);
+        // The notebook must find the machine's PyTorch, and the launcher must set what cuBLAS needs.
+        writeScript(
+                programs.resolve("python3"),
+                "exec '" + CudaInstallation.find().orElseThrow().torch().python() + "' \"$@\"");
+        List.of("STEEL_CPU_LIBTORCH", "NVIDIA_TF32_OVERRIDE").forEach(environment::remove);
         // With so little memory, doctor leaves out its timing of a large model, which would take hours on a CPU.
         environment.putAll(Map.of("STAND_IN_CARD", "t4", "STAND_IN_MIB", "900", "CUDA_VISIBLE_DEVICES", "0"));
     }
@@ -85,7 +86,8 @@ class CudaNotebookSystemTest {
         executeNotebook(0);
 
         assertThat(outputOfCells())
-                .contains("apt-get -qq install openjdk-25-jdk-headless git", "steel: built in", "now installed")
+                .contains("apt-get -qq install openjdk-25-jdk-headless g++", "steel: built in", "now installed")
+                .doesNotContain("Downloading PyTorch")
                 .containsPattern("warning +bf16-mixed +not supported")
                 .contains("  after:", "Killed the worker", "The hashes are equal.");
         try (FileSystem report = FileSystems.newFileSystem(folder.resolve("steel-report.zip"))) {

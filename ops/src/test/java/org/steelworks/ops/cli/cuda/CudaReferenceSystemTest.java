@@ -32,6 +32,7 @@ import org.steelworks.ops.testkit.TinyModel;
  * GPU.
  */
 @Tag("cuda")
+@Tag("stand-in")
 @Timeout(600)
 class CudaReferenceSystemTest {
     private static final Duration WAIT = Duration.ofMinutes(2);

@@ -20,6 +20,7 @@ import org.steelworks.ops.cli.Steel;
 
 /** GPU runs that commit 5d4b7c4c began on the stand-in keep the stock kernels and their bits. */
 @Tag("cuda")
+@Tag("stand-in")
 @Timeout(900)
 class CudaReleasedKernelsSystemTest {
     private static final Path ROOT = Path.of("/tmp/steelworks-released-kernels");

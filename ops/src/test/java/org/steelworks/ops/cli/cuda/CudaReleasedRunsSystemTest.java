@@ -22,6 +22,7 @@ import org.steelworks.ops.cli.ReleasedFolders;
 
 /** Tests backward compatibility by resuming unfinished runs that commit c1eb0f9b wrote on an emulated GPU. */
 @Tag("cuda")
+@Tag("stand-in")
 @Timeout(900)
 class CudaReleasedRunsSystemTest {
     private static final Path ROOT = Path.of("/tmp/steelworks-released-gpu");

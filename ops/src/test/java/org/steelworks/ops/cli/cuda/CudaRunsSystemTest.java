@@ -31,14 +31,17 @@ import org.steelworks.ops.run.episode.LoopbackEnvironment;
 import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.ops.testkit.TinyWrapper;
 
-/** Tests that end-to-end runs on two emulated GPUs match the same runs on the CPU. All runs share one node. */
+/** Tests that end-to-end runs on GPUs match the same runs on the CPU. All runs share one node. */
 @Tag("cuda")
 class CudaRunsSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     /** A generous timeout that only a hung run reaches. */
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-    private static final int STEPS = 12;
+    /** The steps that are compared with the CPU. Later ones amplify the rounding errors further. */
+    private static final int COMPARED_STEPS = 12;
+    /** A real card would finish so few steps before a kill arrives. */
+    private static final int STEPS = CardTests.isOnCard() ? 40 : COMPARED_STEPS;
     /** A different summation order changes a value by about 1e-7, and each update propagates the difference. */
     private static final double FP32_TOLERANCE = 1e-5;
     /** The two devices round to bf16 at different places, by up to 0.4 % each time. */
@@ -267,6 +270,7 @@ class CudaRunsSystemTest {
     /** The tolerance is relative to the metric's largest value, because a loss can pass through zero. */
     private static void assertClose(String metric, List<JsonNode> actual, List<JsonNode> expected, double tolerance) {
         double scale = expected.stream()
+                .limit(COMPARED_STEPS)
                 .mapToDouble(step -> Math.abs(step.required(metric).asDouble()))
                 .max()
                 .orElseThrow();
@@ -278,6 +282,7 @@ class CudaRunsSystemTest {
 
     private static double[] column(List<JsonNode> steps, String metric) {
         return steps.stream()
+                .limit(COMPARED_STEPS)
                 .mapToDouble(step -> step.required(metric).asDouble())
                 .toArray();
     }

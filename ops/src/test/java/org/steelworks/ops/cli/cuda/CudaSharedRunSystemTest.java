@@ -34,7 +34,7 @@ class CudaSharedRunSystemTest {
             nodes.start(
                     NodeProcesses.CONTROL,
                     "control, data, gpu",
-                    Map.of("CUDA_VISIBLE_DEVICES", "0,1,2"),
+                    CardTests.isOnCard() ? Map.of() : Map.of("CUDA_VISIBLE_DEVICES", "0,1,2"),
                     "worker.slots = 3");
             nodes.awaitWorkers("idle", "idle", "idle");
             String job = nodes.ok("submit", recipe, "--dir", run.dir(), "--set", "cluster.workers={min: 3, max: 3}");

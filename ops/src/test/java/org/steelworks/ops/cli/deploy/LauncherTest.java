@@ -110,18 +110,16 @@ class LauncherTest {
     }
 
     @Test
-    void shouldPutTheInstalledCudaRuntimeBeforeAToolkitUnlessLibtorchIsGiven() throws Exception {
-        writeExecutable("jdk/bin/java", "echo \"$LD_LIBRARY_PATH\" | tr : '\\n'");
-        environment.putAll(Map.of("LD_LIBRARY_PATH", "/toolkit/lib64", "STEEL_CUDA_DIR", "/cuda"));
+    void shouldHideTheVariablesThatWouldChangeLibtorchOrItsProducts() throws Exception {
+        writeExecutable("jdk/bin/java", "env");
+        environment.putAll(Map.of(
+                "PYTORCH_VERSION", "2.11.0", "CUBLAS_WORKSPACE_CONFIG", ":16:8", "PYTORCH_TUNABLEOP_ENABLED", "1"));
         assertThat(jvmFlags(2, "version"))
-                .containsExactly(
-                        "/cuda/torch-2.7.1-cu126/runtime", "/cuda/torch-2.7.1-cu128/runtime", "/toolkit/lib64");
+                .contains("NVIDIA_TF32_OVERRIDE=0")
+                .noneMatch(variable -> variable.matches("(PYTORCH|CUBLAS)_.*"));
 
         environment.put("PYTORCH_LIBRARY_PATH", "/opt/torch/lib");
-        assertThat(jvmFlags(2, "version")).startsWith("/toolkit/lib64");
-
-        environment.put("STEEL_CUDA_DIR", "/a:b");
-        assertThat(jvmFlags(2, "version")).containsExactly("/toolkit/lib64");
+        assertThat(jvmFlags(2, "version")).contains("PYTORCH_VERSION=2.11.0");
     }
 
     @Test
@@ -129,10 +127,9 @@ class LauncherTest {
         writeExecutable("jdk/bin/java", "echo \"$LD_LIBRARY_PATH\" | tr : '\\n'");
         String driver =
                 write("usr/local/nvidia/lib64/libcuda.so.1", "").getParent().toString();
-        environment.put("STEEL_CUDA_DIR", "/a:b");
         assertThat(jvmFlags(2, "node")).containsExactly(driver);
 
-        environment.putAll(Map.of("LD_LIBRARY_PATH", "/own", "STEEL_CUDA_DIR", "/cuda"));
+        environment.put("LD_LIBRARY_PATH", "/own");
         assertThat(jvmFlags(2, "node")).endsWith("/own", driver);
     }
 

@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.steelworks.core.hub.HubCache;
-import org.steelworks.gpu.tensor.CudaBuild;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.remote.hub.PackageIndex;
 
@@ -25,9 +24,6 @@ import org.steelworks.ops.remote.hub.PackageIndex;
  */
 public final class IndexSettings {
     private static final Address DEFAULT = new Address("https://pypi.org/simple", "PIP_INDEX_URL");
-
-    /** The variable that replaces PyTorch's own index. */
-    private static final String TORCH_INDEX = "STEEL_TORCH_INDEX_URL";
 
     private record Address(String url, String setting) {}
 
@@ -45,23 +41,14 @@ public final class IndexSettings {
      * Returns the indexes in lookup order. The default index is absent if a mirror replaces it.
      *
      * @param etc the system configuration folder
-     * @param build a build that is not on PyPI adds PyTorch's own index at the end
      */
-    public static List<PackageIndex> read(HubSettings settings, Path etc, CudaBuild build) throws IOException {
+    public static List<PackageIndex> read(HubSettings settings, Path etc) throws IOException {
         IndexSettings indexSettings = new IndexSettings(settings.environment());
         indexSettings.readVariables(indexSettings.preferred, "UV_INDEX", "UV_EXTRA_INDEX_URL");
         indexSettings.readVariables(indexSettings.main, "PIP_INDEX_URL", "UV_DEFAULT_INDEX", "UV_INDEX_URL");
         indexSettings.readVariables(indexSettings.extra, "PIP_EXTRA_INDEX_URL");
         indexSettings.readPip(etc);
         indexSettings.readUv(etc);
-        if (build != CudaBuild.CU126) {
-            indexSettings.extra.add(new Address(
-                    indexSettings
-                            .variables
-                            .firstEnvValue(TORCH_INDEX)
-                            .orElse("https://download.pytorch.org/whl/" + build.tag()),
-                    TORCH_INDEX));
-        }
         return indexSettings.indexes(settings.firstPause());
     }
 

@@ -11,21 +11,21 @@ import java.util.regex.Pattern;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.steelworks.core.io.Disk;
-import org.steelworks.gpu.tensor.CudaBuild;
 
 /**
  * A Python package with native libraries.
  *
- * @param unpackedBytes the total size of the files that {@link #unpack} writes, or an upper estimate
+ * @param unpackedBytes the total size of the files that {@link #unpack} writes
  */
 public record Wheel(String name, long bytes, long unpackedBytes, String sha256) {
-    /** Matches the libraries and licences to unpack. A matching path cannot escape the target folder. */
-    private static final Pattern EXTRACTED_PATHS = Pattern.compile(
-            "(?i)(\\w+/)+lib/[\\w-]+\\.so[.0-9]*|\\w[\\w.-]*\\.dist-info/(licenses/)?(license|notice)[\\w.]*");
+    /** Matches the libraries, licences, and PyTorch's headers and version. A matching path cannot escape the target folder. */
+    private static final Pattern EXTRACTED_PATHS = Pattern.compile("(?i)(\\w+/)+lib/[\\w-]+\\.so[.0-9]*"
+            + "|nvidia/\\w+/license\\.txt|\\w[\\w.-]*\\.dist-info/(licenses/)?(license|notice)[\\w.]*"
+            + "|torch/include/(\\w+/)*[\\w-]+\\.h|torch/version\\.py");
 
-    /** The packages of a build. */
-    public static List<Wheel> pinned(CudaBuild build) throws IOException {
-        try (InputStream in = Wheel.class.getResourceAsStream("wheels-" + build.tag() + ".txt")) {
+    /** The packages of {@link TorchDownload#BUILD}. */
+    public static List<Wheel> pinned() throws IOException {
+        try (InputStream in = Wheel.class.getResourceAsStream("wheels.txt")) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8)
                     .lines()
                     .filter(line -> !line.startsWith("#"))
@@ -36,7 +36,7 @@ public record Wheel(String name, long bytes, long unpackedBytes, String sha256) 
     }
 
     /**
-     * Extracts the libraries and licences. Preserves the directory layout, because the libraries load each other by
+     * Extracts what Steelworks needs. Preserves the directory layout, because the libraries load each other by
      * relative path.
      */
     void unpack(Path downloads, Path into) throws IOException {
@@ -52,10 +52,5 @@ public record Wheel(String name, long bytes, long unpackedBytes, String sha256) 
                 }
             }
         }
-    }
-
-    /** PyPI takes no version with a local part, such as {@code 2.7.1+cu128}. */
-    public boolean isOnPypi() {
-        return !name.contains("+");
     }
 }

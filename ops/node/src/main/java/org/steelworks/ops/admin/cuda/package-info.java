@@ -1,2 +1,2 @@
-/** Installs the CUDA build of libtorch. */
+/** Finds or downloads a PyTorch for CUDA, and compiles the bridge for it. */
 package org.steelworks.ops.admin.cuda;

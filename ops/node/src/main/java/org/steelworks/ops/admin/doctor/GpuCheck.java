@@ -14,13 +14,11 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.gpu.kernel.CublasVariable;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.CudaSupportRule;
-import org.steelworks.gpu.selftest.CublasTiming;
 import org.steelworks.gpu.selftest.TrainingRate;
 import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceFault;
@@ -78,7 +76,6 @@ public final class GpuCheck {
                 CudaDriver.deviceName() + ", " + ByteSize.format(CudaDriver.memoryBytes()) + ", driver for CUDA "
                         + CudaDriver.driverVersion()));
         addFinding(checkPinning());
-        addFinding(timeProducts(gpu));
         List<TrainSpec.Precision> precisions = new ArrayList<>();
         for (TrainSpec.Precision precision : TrainSpec.Precision.values()) {
             Optional<String> unsupportedReason = CudaSupportRule.unsupportedReason(
@@ -140,21 +137,6 @@ public final class GpuCheck {
         } catch (IOException e) {
             return Finding.warning("pinning", "/dev/shm cannot be written: " + e.getMessage(), "run steel doctor");
         }
-    }
-
-    private Finding timeProducts(KernelLibrary gpu) {
-        CublasTiming timing = CublasTiming.measure(gpu);
-        report.putObject("small_product_seconds")
-                .put("with_workspace_config", timing.withVariable())
-                .put("without", timing.withoutVariable());
-        return Finding.ok(
-                "cublas",
-                String.format(
-                        Locale.ROOT,
-                        "a small product takes %.0f µs with %s, which runs need, and %.0f µs without it",
-                        1e6 * timing.withVariable(),
-                        CublasVariable.NAME,
-                        1e6 * timing.withoutVariable()));
     }
 
     private void addFinding(Finding finding) {

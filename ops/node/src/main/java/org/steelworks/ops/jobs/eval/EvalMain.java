@@ -33,7 +33,6 @@ import org.steelworks.eval.run.PromptOptions;
 import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.Style;
-import org.steelworks.gpu.tensor.CudaInstallation;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.run.finetune.EvalRewards;
 import org.steelworks.ops.run.recipe.RunRecipes;
@@ -92,7 +91,6 @@ public final class EvalMain {
 
     /** Runs until standard input ends, or the results are written. */
     public static void main(String[] arguments) {
-        CudaInstallation.selectRuntime();
         PrintStream replies = new PrintStream(new FileOutputStream(FileDescriptor.out), false, StandardCharsets.UTF_8);
         // keeps library output out of the reply stream
         System.setOut(System.err);

@@ -24,7 +24,6 @@ import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.gpu.state.SnapshotSink;
 import org.steelworks.gpu.state.StateSource;
-import org.steelworks.gpu.tensor.CudaInstallation;
 import org.steelworks.gpu.tensor.DeviceFault;
 import org.steelworks.gpu.worker.RestartNeeded;
 import org.steelworks.gpu.worker.WorkerDependencies;
@@ -50,7 +49,6 @@ public final class WorkerMain {
 
     /** Started by a node's worker actor; see {@link WorkerOptions}. */
     public static void main(String[] arguments) {
-        CudaInstallation.selectRuntime();
         String limitsError = ProcessLimits.refusal();
         if (!limitsError.isEmpty()) {
             System.err.println(limitsError);

@@ -16,7 +16,6 @@ import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.gpu.tensor.CudaInstallation;
 import sun.misc.Signal;
 
 /**
@@ -37,7 +36,6 @@ public final class TaskMain implements TaskProgress {
             Signal.handle(new Signal(name), signal -> {});
         }
         System.setOut(System.err);
-        CudaInstallation.selectRuntime();
         TaskMain main = new TaskMain();
         Thread.setDefaultUncaughtExceptionHandler((thread, thrown) -> main.crash(thrown));
         Daemons.start("steel-tasks", main::listen);

@@ -96,13 +96,12 @@ public final class WorkerJvm {
 
     /**
      * Environment variables to add to the parent's. They fix the thread count, make the allocator retain freed memory,
-     * disable downloads, make cuBLAS deterministic and turn off TF32.
+     * disable downloads and turn off TF32.
      */
     public static Map<String, String> environment(int threads) {
         Map<String, String> environment = new LinkedHashMap<>(threads(threads));
         environment.putAll(mallocEnvironment());
         environment.put("GOMP_SPINCOUNT", System.getenv().getOrDefault("GOMP_SPINCOUNT", OPENMP_SPINS));
-        environment.put("CUBLAS_WORKSPACE_CONFIG", ":4096:8");
         environment.put("NVIDIA_TF32_OVERRIDE", "0");
         environment.put("DJL_OFFLINE", "true");
         environment.put("OPT_OUT_TRACKING", "true");

@@ -17,6 +17,7 @@ import org.steelworks.gpu.plan.GpuRoomRule;
 
 /** Reads the stand-in's NVML in this process. {@code gpu-actors/src/test/cuda/README.md} describes its files. */
 @Tag("cuda")
+@Tag("stand-in")
 class CudaNvmlSystemTest {
     private static final String REST = "f2f3-f4f5-f6f7-f8f9-fafbfcfdfeff";
 

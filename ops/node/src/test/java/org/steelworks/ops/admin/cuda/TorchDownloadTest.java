@@ -25,14 +25,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.io.Disk;
-import org.steelworks.gpu.tensor.CudaBuild;
-import org.steelworks.gpu.tensor.CudaInstallation;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.remote.hub.PackageIndex;
 
-class CudaInstallerTest {
+class TorchDownloadTest {
     private static final String WHEEL_NAME = "tiny_torch-1-py3-none-any.whl";
     private static final String LIBRARY = "torch/lib/libtorch_cuda.so";
+    private static final String HEADER = "torch/include/ATen/Parallel-inl.h";
 
     @TempDir
     private Path folder;
@@ -40,8 +39,7 @@ class CudaInstallerTest {
     private final List<String> requestedRanges = new CopyOnWriteArrayList<>();
     private final Map<String, String> environment = new HashMap<>();
     private HttpServer server;
-    private CudaInstallation installation;
-    private CudaInstaller installer;
+    private TorchDownload download;
     private String indexUrl;
     private long freeDiskBytes = 1 << 20;
     private volatile byte[] wheelBytes;
@@ -51,8 +49,7 @@ class CudaInstallerTest {
     void start() throws Exception {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (ZipOutputStream zip = new ZipOutputStream(bytes)) {
-            for (String name :
-                    List.of(LIBRARY, "nvidia/cuda_runtime/lib/libcudart.so.12", "torch/a.py", "../lib/a.so")) {
+            for (String name : List.of(LIBRARY, HEADER, "torch/a.py", "../lib/a.so", "torch/include/../../../a.h")) {
                 zip.putNextEntry(new ZipEntry(name));
                 zip.write("code".getBytes(StandardCharsets.UTF_8));
             }
@@ -60,9 +57,12 @@ class CudaInstallerTest {
         wheelBytes = bytes.toByteArray();
         String sha256 =
                 HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(wheelBytes));
-        installation = new CudaInstallation(folder.resolve("cuda"), CudaBuild.CU126);
-        installer = new CudaInstaller(
-                installation, List.of(new Wheel(WHEEL_NAME, wheelBytes.length, 8, sha256)), () -> freeDiskBytes);
+        download = new TorchDownload(
+                folder.resolve("cuda"),
+                List.of(new Wheel(WHEEL_NAME, wheelBytes.length, 8, sha256)),
+                this::indexes,
+                () -> freeDiskBytes,
+                new TorchDownload.Progress() {});
         server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
         server.createContext("/simple/tiny-torch/", this::serveIndexPage);
         server.createContext("/files/" + WHEEL_NAME, this::serveWheel);
@@ -103,19 +103,18 @@ class CudaInstallerTest {
     }
 
     private List<PackageIndex> indexes() throws IOException {
-        return IndexSettings.read(
-                new HubSettings(environment, Duration.ZERO), folder.resolve("etc"), installation.build());
+        return IndexSettings.read(new HubSettings(environment, Duration.ZERO), folder.resolve("etc"));
     }
 
     private void install() throws IOException {
-        installer.install(indexes(), new CudaInstaller.Progress() {});
+        download.fetchUnlessIntact();
     }
 
-    private void assertInstallFails(String... expectedFragments) {
+    private void assertInstallFails(String... expectedFragments) throws IOException {
         assertThatThrownBy(this::install)
                 .hasMessageContainingAll(expectedFragments)
                 .hasMessageNotContaining("sesame");
-        assertThat(installation.isInstalled()).isFalse();
+        assertThat(download.isIntact()).isFalse();
     }
 
     private void write(String name, String text) throws IOException {
@@ -124,54 +123,18 @@ class CudaInstallerTest {
     }
 
     @Test
-    void installsOnlyLibrariesAndRepairsThem() throws IOException {
+    void unpacksOnlyLibrariesAndHeadersAndRepairsThem() throws IOException {
+        Path packages = folder.resolve("cuda/torch-2.11.0-cu130");
         install();
-        assertThat(installer.isIntact()).isTrue();
-        assertThat(installation.libraries().resolve("runtime/libcudart.so")).hasContent("code");
-        assertThat(Disk.list(installation.root(), Files::isDirectory)).containsExactly(installation.libraries());
+        assertThat(download.isIntact()).isTrue();
+        assertThat(packages.resolve(HEADER)).hasContent("code");
+        assertThat(download.torch().library("libtorch_cuda.so")).contains(packages.resolve(LIBRARY));
+        assertThat(Disk.list(folder.resolve("cuda"))).containsExactly(packages);
 
-        Files.writeString(installation.libraries().resolve(LIBRARY), "c");
-        assertThat(installer.isIntact()).isFalse();
+        Files.writeString(packages.resolve(LIBRARY), "c");
+        assertThat(download.isIntact()).isFalse();
         install();
-        assertThat(installation.libraries().resolve(LIBRARY)).hasContent("code");
-    }
-
-    @Test
-    void takesTheBuildForBlackwellFromPyTorchsIndex() throws Exception {
-        String wheel = "torch-1+cu128-cp311-none-any.whl";
-        server.createContext("/cu128/torch/", exchange -> {
-            try (exchange) {
-                exchange.sendResponseHeaders(200, 0);
-                exchange.getResponseBody()
-                        .write(("<a href=\"/files/" + wheel.replace("+", "%2B") + "#sha256=0\">a</a>")
-                                .getBytes(StandardCharsets.UTF_8));
-            }
-        });
-        server.createContext("/files/" + wheel, this::serveWheel);
-        installation = new CudaInstallation(installation.root(), CudaBuild.CU128);
-        String sha256 =
-                HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(wheelBytes));
-        installer = new CudaInstaller(
-                installation, List.of(new Wheel(wheel, wheelBytes.length, 1000, sha256)), () -> freeDiskBytes);
-
-        environment.put("STEEL_TORCH_INDEX_URL", indexUrl);
-        assertInstallFails("does not offer " + wheel, "set STEEL_TORCH_INDEX_URL");
-        environment.put("STEEL_TORCH_INDEX_URL", indexUrl.replace("simple", "cu128"));
-        install();
-
-        assertThat(installation.libraries()).hasFileName("torch-2.7.1-cu128");
-        assertThat(installer.isIntact())
-                .as("although the pinned size is an estimate")
-                .isTrue();
-    }
-
-    @Test
-    void bothBuildsPinTheSamePackages() throws IOException {
-        assertThat(Wheel.pinned(CudaBuild.CU128))
-                .extracting(wheel -> wheel.name().split("-")[0])
-                .isEqualTo(Wheel.pinned(CudaBuild.CU126).stream()
-                        .map(wheel -> wheel.name().split("-")[0])
-                        .toList());
+        assertThat(packages.resolve(LIBRARY)).hasContent("code");
     }
 
     @Test
@@ -182,17 +145,17 @@ class CudaInstallerTest {
         requestedRanges.clear();
         install();
         assertThat(requestedRanges).containsExactly("bytes=100-");
-        assertThat(installation.isInstalled()).isTrue();
+        assertThat(download.isIntact()).isTrue();
     }
 
     @Test
-    void refusesAChecksumMismatch() {
+    void refusesAChecksumMismatch() throws IOException {
         wheelBytes = new byte[wheelBytes.length];
         assertInstallFails(WHEEL_NAME, "checksum");
     }
 
     @Test
-    void refusesAFullDiskBeforeTheDownload() {
+    void refusesAFullDiskBeforeTheDownload() throws IOException {
         freeDiskBytes = wheelBytes.length;
         assertInstallFails("are free", "STEEL_CUDA_DIR");
         assertThat(requestedRanges).isEmpty();
@@ -208,7 +171,7 @@ class CudaInstallerTest {
         assertInstallFails("does not offer " + WHEEL_NAME);
         environment.put("PIP_EXTRA_INDEX_URL", indexUrl);
         install();
-        assertThat(installation.isInstalled()).isTrue();
+        assertThat(download.isIntact()).isTrue();
     }
 
     @Test
