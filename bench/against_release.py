@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
 """Compares this checkout with another one, such as the last release, on the same machine.
 
-    python3 bench/against_release.py --work FOLDER --other OTHER/steel [--pairs 3] [hashes] [start] [idle]
+    python3 bench/against_release.py --work FOLDER --other OTHER/steel [--pairs 3] [hashes] [start]
 
 hashes  compares every kind of run, in both precisions, with both optimizers and one to three threads.
         The runs use libtorch's update, as stored runs do.
 start   measures the CPU time of `steel train` for three tiny steps with two workers.
-idle    measures the time per step in which a GPU has no work, on the counting stand-in. Needs what .ci/cuda needs.
 
 Timed cases alternate between the two checkouts. Prints one JSON object per case.
 """
@@ -14,14 +13,11 @@ Timed cases alternate between the two checkouts. Prints one JSON object per case
 import argparse
 import itertools
 import json
-import os
 import resource
 import shutil
 import statistics
 import struct
-import subprocess
 import sys
-import time
 from collections.abc import Callable
 from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
@@ -36,15 +32,8 @@ ODD_MODEL = {
     "model_type": "qwen2", "vocab_size": 4099, "hidden_size": 66, "intermediate_size": 173, "num_hidden_layers": 2,
     "num_attention_heads": 3, "num_key_value_heads": 1, "max_position_embeddings": 128,
 }  # fmt: skip
-# The shape of SmolLM2-135M.
-LARGE_MODEL = {
-    "model_type": "llama", "vocab_size": 49152, "hidden_size": 576, "intermediate_size": 1536, "num_hidden_layers": 30,
-    "num_attention_heads": 9, "num_key_value_heads": 3, "max_position_embeddings": 128, "tie_word_embeddings": True,
-}  # fmt: skip
 SEQUENCE_LENGTH = 37
 CLIP = 1e-6
-PRODUCT_MICROSECONDS = 3000
-FIRST_TIMED_STEP, LAST_TIMED_STEP = 5, 25
 
 
 def write_json(path: Path, value: object) -> Path:
@@ -153,37 +142,8 @@ def start(steels: dict[str, str], work: Path, pairs: int) -> dict[str, object]:
     return alternate(steels, work, pairs, measure)
 
 
-def idle(steels: dict[str, str], work: Path, pairs: int) -> dict[str, object]:
-    recipe = pretraining(
-        work / "inputs", "large", LARGE_MODEL, steps=LAST_TIMED_STEP + 3, device="cuda", precision="bf16-mixed"
-    )
-
-    def time_of_step(step: int, folder: Path, process: subprocess.Popen[bytes]) -> float:
-        while len(metrics(folder)) < step:
-            if process.poll() is not None:
-                sys.exit(f"the run in {folder} ended before step {step}")
-            time.sleep(0.02)
-        return time.time()
-
-    def measure(steel: str, folder: Path) -> float:
-        with_logs = folder / "stand-in"
-        with_logs.mkdir(parents=True)
-        environment = os.environ | {"STAND_IN_PRODUCT_US": str(PRODUCT_MICROSECONDS), "STAND_IN_FOLDER": str(with_logs)}
-        command = [HOME / ".ci/cuda", "--count", steel, "train", recipe, "--dir", folder / "run", "--workers=2", "-q"]
-        with subprocess.Popen([str(word) for word in command], env=environment, stdout=sys.stderr) as process:
-            began, ended = (time_of_step(step, folder / "run", process) for step in (FIRST_TIMED_STEP, LAST_TIMED_STEP))
-        if process.returncode != 0:
-            sys.exit(f"the run in {folder} failed")
-        logs = [[line.split() for line in log.read_text().splitlines()] for log in with_logs.glob("idle-*")]
-        # A period counts if it begins in the timed steps.
-        total = sum(float(length) for log in logs for end, length in log if began <= float(end) - float(length) < ended)
-        return total / len(logs) / (LAST_TIMED_STEP - FIRST_TIMED_STEP)
-
-    return alternate(steels, work, pairs, measure)
-
-
 def main() -> None:
-    cases = {"hashes": hashes, "start": start, "idle": idle}
+    cases = {"hashes": hashes, "start": start}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--work", type=Path, required=True)
     parser.add_argument("--steel", type=Path, default=HOME / "steel")

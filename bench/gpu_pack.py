@@ -76,7 +76,7 @@ def copy_jar(jar: Path, top: Path) -> None:
                 target.writestr(zipfile.ZipInfo(name), source.read(name))
 
 
-def copy_folder(folder: str | Path, top: Path) -> None:
+def copy_folder(folder: str, top: Path) -> None:
     shutil.copytree(HOME / folder, top / folder, ignore=shutil.ignore_patterns("__pycache__"))
 
 
@@ -121,7 +121,7 @@ def project(top: Path) -> None:
 
 def tests(top: Path) -> None:
     entries = [Path(entry) for entry in output_of(HOME / ".ci/test-class-path").split(":")]
-    classes = [entry.relative_to(HOME) for entry in entries if entry.name == "test-classes"]
+    classes = [str(entry.relative_to(HOME)) for entry in entries if entry.name == "test-classes"]
     jars = [entry for entry in entries if TEST_JARS.match(entry.name)]
     for folder in [*classes, *TEST_FOLDERS]:
         copy_folder(folder, top)

@@ -59,12 +59,10 @@ def build_library(work: Path) -> Path:
     site = cupti.parents[3]
     headers = [*sorted(site.glob("nvidia/*/include")), site / "triton/backends/nvidia/include"]
     library = work / "libtrace.so"
-    subprocess.run(
-        [os.environ.get("CXX", "g++"), "-std=c++20", "-O1", "-shared", "-fPIC", Path(__file__).with_suffix(".cpp")]
-        + [f"-isystem{folder}" for folder in headers]
-        + ["-o", library, cupti, f"-Wl,-rpath,{cupti.parent}"],
-        check=True,
-    )
+    compiler = [os.environ.get("CXX", "g++"), "-std=c++20", "-O1", "-shared", "-fPIC"]
+    compiler += [f"-isystem{folder}" for folder in headers]
+    source = Path(__file__).with_suffix(".cpp")
+    subprocess.run([*compiler, source, "-o", library, cupti, f"-Wl,-rpath,{cupti.parent}"], check=True)
     return library
 
 

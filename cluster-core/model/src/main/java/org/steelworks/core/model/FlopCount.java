@@ -1,6 +1,7 @@
 package org.steelworks.core.model;
 
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.steelworks.core.spec.Block;
 import org.steelworks.core.spec.BlockSpec;
 import org.steelworks.core.spec.FeedForwardSpec;
@@ -34,7 +35,6 @@ public final class FlopCount {
         ParameterTable table = trainable.base();
         Parameter context = table.find(ParameterTable.CONTEXT_PROJECTION);
         double weightMacs = headMacs(model, tokens) + (context == null ? 0 : (double) tokens * context.length());
-        double coreMacs = 0;
         for (int layer = 0; layer < model.layers(); layer++) {
             for (Block block : Block.of(model, layer)) {
                 for (Block.Linear linear : block.linears()) {
@@ -42,12 +42,19 @@ public final class FlopCount {
                 }
             }
             weightMacs += model.feedForward().isSwiGlu() ? 0 : feedForwardMacs(table, tokens);
-            coreMacs += coreMacs(model, layer, tokens);
         }
-        return model.hasLora()
-                ? FLOPS_PER_FROZEN_MAC * weightMacs
-                        + FLOPS_PER_MAC * (coreMacs + (double) tokens * trainable.elements())
-                : FLOPS_PER_MAC * (weightMacs + coreMacs);
+        return ofCores(model, tokens)
+                + (model.hasLora()
+                        ? FLOPS_PER_FROZEN_MAC * weightMacs + FLOPS_PER_MAC * (double) tokens * trainable.elements()
+                        : FLOPS_PER_MAC * weightMacs);
+    }
+
+    /** Returns the part of {@link #ofSequence} that mixes positions: attention and the delta rule. */
+    public static double ofCores(ModelSpec model, int tokens) {
+        return FLOPS_PER_MAC
+                * IntStream.range(0, model.layers())
+                        .mapToDouble(layer -> coreMacs(model, layer, tokens))
+                        .sum();
     }
 
     /** Returns the LM head's part of {@link #ofSequence}. */

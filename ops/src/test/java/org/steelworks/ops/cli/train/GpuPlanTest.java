@@ -11,7 +11,6 @@ import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -30,11 +29,11 @@ import org.steelworks.ops.run.finetune.Workload;
 import org.steelworks.ops.run.plan.GpuStepTimeEstimate;
 import org.steelworks.ops.run.plan.SharedMemoryFolder;
 import org.steelworks.ops.run.recipe.RunRecipes;
-import org.steelworks.ops.testkit.TinyModel;
 
 /** Tests what {@code steel plan} says about GPUs that this machine does not have. */
 class GpuPlanTest {
     private static final long GIB = 1L << 30;
+    private static final GpuBudget H100 = new GpuBudget(90, 80 * GIB, 80 * GIB);
 
     /** The parameters of Llama 3.1 8B. */
     private static final double PARAMETERS = 8.03e9;
@@ -94,8 +93,7 @@ class GpuPlanTest {
                         RunSpec.Training run = RunRecipes.reader()
                                 .read(recipe, new Overrides(settings, Map.of()))
                                 .training();
-                        return new GpuStepTimeEstimate(run, Workload.full(run), new GpuBudget(90, 80 * GIB, 80 * GIB))
-                                .stepSeconds(workers, 8);
+                        return new GpuStepTimeEstimate(run, Workload.full(run), H100).stepSeconds(workers, 8);
                     }))
                     .orElseThrow();
 
@@ -104,49 +102,76 @@ class GpuPlanTest {
     }
 
     /**
-     * The expected times are those that bench/gpu_step.py computes for packed.yaml, from its counts of each operator.
-     * The plan has only a rate for each kind of core, so it may differ by a quarter.
+     * The expected times are those of flash attention's two passes on an H200, for rows of 2,048 tokens. Its rate varies
+     * with the heads, and the plan has only one, so it may differ by a quarter. Halving the rows halves only that work.
      */
     @ParameterizedTest
-    @CsvSource({"qwen3.5-0.8b, 0.59, 1.32", "gemma3-1b, 0.28, 0.45", "lfm2-1.2b, 0.29, 0.34"})
-    void shouldEstimateAMicroBatchOf64PackedExamples(String model, double seconds, double secondsOfEarlierRelease)
+    @CsvSource({"8, 32, 32, 56, 2.35", "8, 32, 32, 64, 2.11", "8, 12, 2, 128, 1.81", "16, 9, 3, 64, 1.90"})
+    void shouldEstimateAttentionAsItWasMeasured(int rows, int heads, int keyHeads, int headSize, double milliseconds)
             throws IOException {
-        Files.write(
-                folder.resolve("rows.jsonl"),
-                IntStream.range(0, 256)
-                        .mapToObj(i -> "{\"prompt\": \"%d\", \"answer\": \"%s\"}".formatted(i % 10, "1".repeat(38)))
-                        .toList());
-        RunSpec.Training run = benchmark("packed.yaml", model);
-        Workload workload = Workload.of(run);
+        String model = """
+                {"model_type": "llama", "vocab_size": 32000, "hidden_size": 2048, "intermediate_size": 8192,
+                 "num_hidden_layers": 1, "num_attention_heads": %d, "num_key_value_heads": %d, "head_dim": %d,
+                 "max_position_embeddings": 2048}""".formatted(heads, keyHeads, headSize);
 
-        assertThat(workload.examples()).isCloseTo(64, withinPercentage(5));
-        assertThat(secondsOn4090(run, workload)).isCloseTo(seconds, withinPercentage(25));
-        assertThat(secondsOn4090(run, workload.withArithmetic(Arithmetic.V6)))
-                .isCloseTo(secondsOfEarlierRelease, withinPercentage(25));
+        double halfOfAttention =
+                microBatchSeconds(sft(model, rows, 2048)) - microBatchSeconds(sft(model, 2 * rows, 1024));
+
+        assertThat(2e3 * halfOfAttention).isCloseTo(milliseconds, withinPercentage(25));
+    }
+
+    /** An H200 multiplies at 590 to 760 TFLOP/s. In so wide a model, all other work adds less than a tenth. */
+    @Test
+    void shouldEstimateProductsAsTheyWereMeasured() throws IOException {
+        RunSpec.Training run = sft("""
+                {"model_type": "llama", "vocab_size": 256, "hidden_size": 16384, "intermediate_size": 16384,
+                 "num_hidden_layers": 1, "num_attention_heads": 128, "num_key_value_heads": 128}""", 128, 128);
+
+        double flops = 6.0 * 7 * 16_384 * 16_384 * 128 * 128;
+        assertThat(flops / microBatchSeconds(run)).isBetween(590e12, 760e12);
+    }
+
+    @Test
+    void shouldCountTheFlopsOfATokenForAFrozenBase() throws IOException {
+        JsonNode plan = Steel.json("plan", recipe("sft", "lora: {rank: 1}"), "--gpu-memory=80", "--json");
+
+        // The embedding has no products. Attention adds 3 % for these rows.
+        double multiplied = PARAMETERS - 128_256 * 4096;
+        assertThat(plan.required("flops_per_token").asDouble()).isBetween(4 * multiplied, 4.3 * multiplied);
     }
 
     @Test
     void shouldEstimateThatOnlyARunOfAnEarlierReleaseDecodesEachRowByItself() throws IOException {
-        RunSpec.Training run = benchmark("decode.yaml", "qwen3.5-0.8b");
+        SparseModel.write(folder.resolve("lfm2"), """
+                {"model_type": "lfm2", "vocab_size": 512, "hidden_size": 64, "block_ff_dim": 64, "num_hidden_layers": 2,
+                 "num_attention_heads": 2, "num_key_value_heads": 2, "full_attn_idxs": [1]}""");
+        Path recipe =
+                recipe("grpo", "grpo: {completions: 16, prompt_tokens: 128, new_tokens: 256, reward: {name: gsm8k}}");
+        RunSpec.Training run = read(recipe, "model.init=" + folder.resolve("lfm2"));
         Workload workload = Workload.full(run);
 
-        assertThat(secondsOn4090(run, workload.withArithmetic(Arithmetic.V6)))
-                .isGreaterThan(4 * secondsOn4090(run, workload));
+        assertThat(new GpuStepTimeEstimate(run, workload.withArithmetic(Arithmetic.V6), H100).microBatchSeconds())
+                .isGreaterThan(4 * microBatchSeconds(run));
     }
 
-    /** Reads a recipe of bench/gpu_recipes for one of its models, with this test's rows. */
-    private RunSpec.Training benchmark(String recipe, String model) throws IOException {
-        Path recipes = TinyModel.home().resolve("bench/gpu_recipes");
-        SparseModel.write(folder.resolve(model), Files.readString(recipes.resolve(model + "/config.json")));
-        Files.copy(folder.resolve("rows.jsonl"), folder.resolve("unused.jsonl"));
-        List<String> settings = List.of("model.init=" + folder.resolve(model), "data.template=plain");
+    private RunSpec.Training sft(String config, int rows, int length) throws IOException {
+        Path model = SparseModel.write(Files.createTempDirectory(folder, "").resolve("model"), config);
+        return read(
+                recipe("sft", ""),
+                "model.init=" + model,
+                "data.sequence_length=" + length,
+                "train.global_batch=" + rows,
+                "train.micro_batch=" + rows);
+    }
+
+    private static RunSpec.Training read(Path recipe, String... settings) throws IOException {
         return RunRecipes.reader()
-                .read(Files.copy(recipes.resolve(recipe), folder.resolve(recipe)), new Overrides(settings, Map.of()))
+                .read(recipe, new Overrides(List.of(settings), Map.of()))
                 .training();
     }
 
-    private static double secondsOn4090(RunSpec.Training run, Workload workload) {
-        return new GpuStepTimeEstimate(run, workload, new GpuBudget(89, 24 * GIB, 24 * GIB)).microBatchSeconds();
+    private static double microBatchSeconds(RunSpec.Training run) {
+        return new GpuStepTimeEstimate(run, Workload.full(run), H100).microBatchSeconds();
     }
 
     @Test

@@ -17,18 +17,32 @@ import org.steelworks.ops.run.finetune.Workload;
 
 /**
  * Estimates the step time on GPUs that this machine cannot measure, or for numbers of workers that it has not measured.
- * All rates are assumed. Pure.
+ * The rates of kernels were measured on an H200, and the times of launches are assumed. Pure.
  *
  * @param gpu the card, whose compute capability selects the rates
  */
 public record GpuStepTimeEstimate(RunSpec.Training run, Workload workload, GpuBudget gpu) {
-    /** The rates of whole passes in bf16, by compute capability: A100, RTX 4090, H800, B200 and RTX 5090. */
-    private static final Map<Integer, Double> BF16_FLOPS =
-            Map.of(80, 170e12, 89, 110e12, 90, 400e12, 100, 400e12, 103, 400e12, 120, 110e12);
+    /** The dense bf16 rate with fp32 sums, and the memory bandwidth, in NVIDIA's data sheet. */
+    private record Card(double flops, double bytesPerSecond) {}
 
-    private static final double MID_RANGE_BF16_FLOPS = 50e12;
+    /** By compute capability: A100, RTX 4090, H100, B200 and RTX 5090. */
+    private static final Map<Integer, Card> CARDS = Map.of(
+            80, new Card(312e12, 2039e9),
+            89, new Card(165e12, 1008e9),
+            90, new Card(989e12, 3350e9),
+            100, new Card(2250e12, 8000e9),
+            103, new Card(2250e12, 8000e9),
+            120, new Card(209e12, 1792e9));
+
+    /** An RTX 3090. */
+    private static final Card OTHER_CARD = new Card(71e12, 936e9);
+
+    // The shares of its data sheet that an H200 reached. docs/internals/plan-estimates.md has the measurements.
+    private static final double PRODUCT_SHARE = 0.68;
+    private static final double ATTENTION_SHARE = 0.16;
+    private static final double BANDWIDTH_SHARE = 0.88;
+
     private static final double FP32_FLOPS = 8e12;
-    private static final double MEMORY_BYTES_PER_SECOND = 600e9;
 
     /** The kernel launch overhead per layer, which is the bottleneck for small models. */
     private static final double TRAINING_LAYER_SECONDS = 3e-3;
@@ -44,13 +58,13 @@ public record GpuStepTimeEstimate(RunSpec.Training run, Workload workload, GpuBu
     /** What the delta rule adds to those launches in training. */
     private static final double DELTA_RULE_SEQUENCE_SECONDS = 0.5e-3;
 
-    /** The general block's further element-wise traffic for each input of a core, fitted to gpu_step.py's counts. */
-    private static final double CORE_BYTES = 50;
-
-    private static final double DELTA_RULE_BYTES = 400;
-
-    /** A card moves one byte in about the time of this many FLOPs in bf16. */
-    private static final double FLOPS_PER_BYTE = 180;
+    // The bytes that element-wise kernels move for one token: for each element of a layer's residual stream, for each
+    // logit, and for each input of a core. The general block has fewer fused kernels.
+    private static final double RESIDUAL_BYTES = 94;
+    private static final double LOGIT_BYTES = 12;
+    private static final double FUSED_CORE_BYTES = 10;
+    private static final double GENERAL_CORE_BYTES = 60;
+    private static final double DELTA_RULE_BYTES = 410;
 
     /** The delta rule launches kernels for each chunk of tokens in turn. */
     private static final double DELTA_RULE_SECONDS_PER_TOKEN = 5e-6;
@@ -95,7 +109,7 @@ public record GpuStepTimeEstimate(RunSpec.Training run, Workload workload, GpuBu
             microBatchSeconds += (workload.sampled() == null
                             ? traits.rolloutTokens()
                             : workload.sampled().answerTokens())
-                    * (Math.max(model.layers() * layerSeconds, weightBytes / MEMORY_BYTES_PER_SECOND)
+                    * (Math.max(model.layers() * layerSeconds, weightBytes / bytesPerSecond())
                             + sequences
                                     * model.vocabSize()
                                     * LOGIT_SECONDS
@@ -108,17 +122,24 @@ public record GpuStepTimeEstimate(RunSpec.Training run, Workload workload, GpuBu
     private double passSeconds(ModelSpec model, double rows, boolean mixedPrecision) {
         double tokens = rows * workload.length();
         int exampleLength = exampleLength();
-        double bf16Flops = BF16_FLOPS.getOrDefault(gpu.capability(), MID_RANGE_BF16_FLOPS);
-        double productSeconds = tokens
-                / exampleLength
-                * FlopCount.ofSequence(model, exampleLength)
-                / (mixedPrecision ? bf16Flops : FP32_FLOPS);
-        if (!model.needsGeneralBlock(workload.length())) {
-            return Math.max(model.layers() * TRAINING_LAYER_SECONDS, productSeconds);
-        }
+        double examples = tokens / exampleLength;
+        double coreFlops = examples * FlopCount.ofCores(model, exampleLength);
+        double productFlops = examples * FlopCount.ofSequence(model, exampleLength) - coreFlops;
+        double arithmeticSeconds = mixedPrecision
+                ? (productFlops / PRODUCT_SHARE + coreFlops / ATTENTION_SHARE) / card().flops()
+                : (productFlops + coreFlops) / FP32_FLOPS;
+        boolean generalBlock = model.needsGeneralBlock(workload.length());
         return Math.max(
-                blockLaunchSeconds(model, tokens),
-                productSeconds + tokens * coreBytesPerToken(model) * FLOPS_PER_BYTE / bf16Flops);
+                generalBlock ? blockLaunchSeconds(model, tokens) : model.layers() * TRAINING_LAYER_SECONDS,
+                arithmeticSeconds + tokens * elementwiseBytesPerToken(model, generalBlock) / bytesPerSecond());
+    }
+
+    private Card card() {
+        return CARDS.getOrDefault(gpu.capability(), OTHER_CARD);
+    }
+
+    private double bytesPerSecond() {
+        return BANDWIDTH_SHARE * card().bytesPerSecond();
     }
 
     /** The mean length of the sequences that a layer mixes. A packed row has several. */
@@ -138,12 +159,15 @@ public record GpuStepTimeEstimate(RunSpec.Training run, Workload workload, GpuBu
                 + workload.examples() * (model.layers() * SEQUENCE_SECONDS + deltaLayers * DELTA_RULE_SEQUENCE_SECONDS);
     }
 
-    private static double coreBytesPerToken(ModelSpec model) {
-        return IntStream.range(0, model.layers())
-                .boxed()
-                .flatMap(layer -> Block.of(model, layer).stream())
-                .mapToDouble(block ->
-                        block.inputWidth() * (block.core() == Block.Core.DELTA_RULE ? DELTA_RULE_BYTES : CORE_BYTES))
-                .sum();
+    private static double elementwiseBytesPerToken(ModelSpec model, boolean generalBlock) {
+        double coreBytes = generalBlock ? GENERAL_CORE_BYTES : FUSED_CORE_BYTES;
+        return RESIDUAL_BYTES * model.layers() * model.hiddenSize()
+                + LOGIT_BYTES * model.vocabSize()
+                + IntStream.range(0, model.layers())
+                        .boxed()
+                        .flatMap(layer -> Block.of(model, layer).stream())
+                        .mapToDouble(block -> block.inputWidth()
+                                * (block.core() == Block.Core.DELTA_RULE ? DELTA_RULE_BYTES : coreBytes))
+                        .sum();
     }
 }
