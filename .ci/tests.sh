@@ -253,7 +253,7 @@ Give --slice K, or give -Dtest without --long: it includes the class's long test
             -Dsurefire.excludedGroups=goldens,long,real,cuda "$@"
     fi
     [ "$mode" != gpu ] || card_tests "$@"
-    "$installed" && fail "nvidia-smi lists no GPU, and the stand-in for one needs a source checkout" 2
+    [ ! -r "$home/lib/classpath" ] || fail "nvidia-smi lists no GPU, and the stand-in for one needs a source checkout" 2
     need_maven
     [ "$(id -u)" -ne 0 ] || install_test_packages
     case $mode in default | quick | mutations) unmet= ;; *) unmet=$(unmet_needs) ;; esac

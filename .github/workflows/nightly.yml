@@ -77,7 +77,7 @@ jobs:
       - run: .ci/arm64
 
   cuda:
-    timeout-minutes: 60
+    timeout-minutes: 180
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v7

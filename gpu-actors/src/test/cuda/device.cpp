@@ -119,16 +119,7 @@ void Device::launched(Kernel& kernel, unsigned grid_x) {
 }
 
 void Device::queue_product() {
-    if (settings.product_microseconds == 0) {
-        return;
-    }
     const auto now = std::chrono::steady_clock::now();
-    if (now > busy_until) {
-        using Seconds = std::chrono::duration<double>;
-        std::ofstream(file_in_folder("idle-" + std::to_string(getpid())), std::ios::app)
-            << std::fixed << Seconds(std::chrono::system_clock::now().time_since_epoch()).count() << ' '
-            << Seconds(now - busy_until).count() << '\n';
-    }
     busy_until = std::max(now, busy_until) + std::chrono::microseconds(settings.product_microseconds);
 }
 

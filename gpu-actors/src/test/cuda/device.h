@@ -70,7 +70,7 @@ struct Device {
     // Tells NVML how much memory this process has allocated.
     void publish_allocated() const;
     void launched(Kernel& kernel, unsigned grid_x);
-    // Queues the time of a matrix product, and logs the idle time before it.
+    // Queues the time of a matrix product.
     void queue_product();
     // Reads the fault file, and returns the error that calls have to report from now on.
     cudaError_t poll_fault();

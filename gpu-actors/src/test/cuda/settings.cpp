@@ -33,11 +33,11 @@ Card read_card() {
     const std::map<std::string, Card> cards = {
         {"t4", {75, 40, 64 * KIB, 15 * GIB}},     {"a100", {80, 108, 163 * KIB, 80 * GIB}},
         {"4090", {89, 128, 99 * KIB, 24 * GIB}},  {"h800", {90, 132, 227 * KIB, 80 * GIB}},
-        {"5090", {120, 170, 99 * KIB, 32 * GIB}},
+        {"5090", {120, 170, 99 * KIB, 32 * GIB}}, {"v100", {70, 80, 96 * KIB, 16 * GIB}},
     };
     const std::string name = variable("STAND_IN_CARD", "h800");
     if (!cards.contains(name)) {
-        stop_process("STAND_IN_CARD=" + name + " is unknown: use t4, a100, 4090, h800 or 5090");
+        stop_process("STAND_IN_CARD=" + name + " is unknown: use v100, t4, a100, 4090, h800 or 5090");
     }
     Card card = cards.at(name);
     card.memory_bytes = read_bytes("STAND_IN_MIB", card.memory_bytes);

@@ -2,6 +2,8 @@ package org.steelworks.gpu.tensor;
 
 import ai.djl.engine.Engine;
 import ai.djl.pytorch.jni.LibUtils;
+import java.io.File;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -113,6 +115,10 @@ public final class Libtorch {
 
     /** Loads the bridge in a folder, and with it the PyTorch that it was compiled for. No other build may be loaded. */
     public static synchronized void loadBridge(Path folder) {
+        // DJL splits the path at colons, and would load the bundled build if it found no libtorch there.
+        if (folder.toString().contains(File.pathSeparator) || !Files.exists(folder.resolve("libtorch.so"))) {
+            throw new DeviceMissingException(folder + " is incomplete, or has a colon in its path");
+        }
         System.setProperty(PATH_VARIABLE, folder.toString());
         // Without a flavor, DJL would ask a CUDA runtime of the system for one.
         System.setProperty("PYTORCH_FLAVOR", "cpu");

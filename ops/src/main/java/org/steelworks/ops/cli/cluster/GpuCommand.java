@@ -76,8 +76,10 @@ public final class GpuCommand implements Runnable {
                     CommandFailure.FAILED, "GPUs are supported only on x86-64; use the CPU on this machine");
         }
         Path root = CudaInstallation.rootFromEnvironment()
-                .orElseThrow(() ->
-                        new CommandFailure(CommandFailure.USAGE, "set " + CudaInstallation.VARIABLE + " to a folder"));
+                .filter(folder -> !folder.toString().contains(":"))
+                .orElseThrow(() -> new CommandFailure(
+                        CommandFailure.USAGE,
+                        "set " + CudaInstallation.VARIABLE + " to a folder without a colon in its path"));
         Optional<InstalledTorch> previous = CudaInstallation.read(root).map(CudaInstallation::torch);
         TorchChoice choice = new TorchChoice(build -> force ? Optional.empty() : whyNotHere(build));
         boolean changed;

@@ -92,6 +92,19 @@ class CudaCommandsSystemTest {
         assertThat(processesThatLaunched("flash_bwd")).isEqualTo(2);
     }
 
+    /** The backward pass of a mixture begins with a product. libtorch would run it on a new thread, and warn. */
+    @Test
+    void autogradFindsTheWorkersCudaContext() throws Exception {
+        Path recipe = TinyRun.write(folder, 3);
+        Path config = folder.resolve("config.json");
+        Files.writeString(
+                config, Files.readString(config).replace("\"FFN_type\": \"raw\"", "\"FFN_type\": \"softmoe_v3\""));
+
+        assertSucceeds(train(recipe, "--workers", 1, "--threads", 1));
+
+        assertThat(folder.resolve("run/node/logs/worker-0.log")).content().doesNotContain("CUDA context");
+    }
+
     @Test
     void planTimesPackedExamplesOfTheGeneralBlock() throws Exception {
         SparseModel.write(folder.resolve("model"), """

@@ -21,7 +21,7 @@ public record Wheel(String name, long bytes, long unpackedBytes, String sha256) 
     /** Matches the libraries, licences, and PyTorch's headers and version. A matching path cannot escape the target folder. */
     private static final Pattern EXTRACTED_PATHS = Pattern.compile("(?i)(\\w+/)+lib/[\\w-]+\\.so[.0-9]*"
             + "|nvidia/\\w+/license\\.txt|\\w[\\w.-]*\\.dist-info/(licenses/)?(license|notice)[\\w.]*"
-            + "|torch/include/(\\w+/)*[\\w-]+\\.h|torch/version\\.py");
+            + "|torch/include/(\\w+/)*[\\w+.-]+\\.h|torch/version\\.py");
 
     /** The packages of {@link TorchDownload#BUILD}. */
     public static List<Wheel> pinned() throws IOException {

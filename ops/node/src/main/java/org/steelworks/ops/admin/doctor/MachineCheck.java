@@ -16,6 +16,7 @@ import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.GpuSetup;
+import org.steelworks.gpu.tensor.Libtorch;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.platform.machine.ByteSize;
 import org.steelworks.ops.platform.machine.CudaDevices;
@@ -139,7 +140,10 @@ public final class MachineCheck {
                             + facts.get("cpu.capability"),
                     "");
         } catch (RuntimeException | LinkageError e) {
-            return new Finding("libtorch", Finding.State.MISSING, "cannot be loaded: " + rootCause(e), LIBTORCH_ADVICE);
+            String advice = Libtorch.installed()
+                    .map(torch -> "run " + torch.installCommand())
+                    .orElse(LIBTORCH_ADVICE);
+            return new Finding("libtorch", Finding.State.MISSING, "cannot be loaded: " + rootCause(e), advice);
         }
     }
 

@@ -31,7 +31,7 @@ import org.steelworks.ops.remote.hub.PackageIndex;
 class TorchDownloadTest {
     private static final String WHEEL_NAME = "tiny_torch-1-py3-none-any.whl";
     private static final String LIBRARY = "torch/lib/libtorch_cuda.so";
-    private static final String HEADER = "torch/include/ATen/Parallel-inl.h";
+    private static final String HEADER = "torch/include/c10/util/C++17.h";
 
     @TempDir
     private Path folder;
