@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>org.steelworks</groupId>
   <artifactId>steelworks</artifactId>
-  <version>0.5.0</version>
+  <version>0.6.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Steelworks</name>
   <description>Language models from scratch on a fault-tolerant actor cluster</description>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>org.steelworks</groupId>
     <artifactId>steelworks</artifactId>
-    <version>0.5.0</version>
+    <version>0.6.0-SNAPSHOT</version>
   </parent>
   <artifactId>checkpoint</artifactId>
   <name>Steelworks checkpoint</name>
