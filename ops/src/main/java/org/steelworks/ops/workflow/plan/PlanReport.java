@@ -13,7 +13,7 @@ import org.steelworks.ops.run.tokens.TokenDescription;
  * The result of {@code steel plan}. Components that do not apply are null and are omitted from the JSON.
  *
  * @param trainedParameters the LoRA adapter's parameter count
- * @param flopsPerToken the products of a forward and backward pass over full rows, as {@code mfu} counts them
+ * @param flopsPerToken the products of a forward and backward pass on full rows, as {@code mfu} counts them
  * @param memoryPerWorker host memory in bytes by category, followed by the total
  * @param pace the estimated throughput and duration
  * @param paceUnknown the reason why {@code pace} is null
