@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -177,7 +178,8 @@ final class JoiningMachine {
                     step -> false,
                     step -> false,
                     0,
-                    digests -> null);
+                    digests -> null,
+                    decision -> Optional.empty());
             Object port =
                     Proxy.newProxyInstance(StepPort.class.getClassLoader(), new Class<?>[] {StepPort.class}, this);
             machine = new StepMachine(member, spec, (StepPort) port);

@@ -30,6 +30,9 @@ SCHEMA = {
 RETRIED_STATUSES = {408, 429, 500, 502, 503, 504}
 MAX_RESPONSE_BYTES = 1 << 20
 PROGRESS_SECONDS = 10
+# No context is shorter than this many tokens, and a token has at least one byte.
+SHORT_PROMPT_BYTES = 512
+PADDING = " ." * 4
 
 
 class NoGradeError(Exception):
@@ -103,17 +106,53 @@ def grade(response: bytes) -> int:
     return value
 
 
+def prompt_tokens(response: bytes) -> int | None:
+    try:
+        return int(json.loads(response)["usage"]["prompt_tokens"])
+    except (ValueError, LookupError, TypeError):
+        return None
+
+
+class WholePrompts:
+    """Finds prompts that the server has shortened. Ollama drops the start of a long one without an error.
+
+    A prompt was read whole if a few more words raise its count of tokens. That costs a second request, unless a longer
+    prompt has passed.
+    """
+
+    def __init__(self) -> None:
+        self.whole_tokens = 0
+        self.whole_bytes = 0
+
+    def require(self, body: dict[str, Any], response: bytes, options: argparse.Namespace) -> None:
+        tokens = prompt_tokens(response)
+        size = len(json.dumps(body["messages"], ensure_ascii=False).encode())
+        if tokens is None or size <= SHORT_PROMPT_BYTES or (size <= self.whole_bytes and tokens <= self.whole_tokens):
+            return
+        instruction, case = body["messages"]
+        longer = body | {"messages": [instruction, case | {"content": case["content"] + PADDING}], "max_tokens": 1}
+        if (prompt_tokens(post_patiently(longer, options)) or 0) <= tokens:
+            raise NoGradeError(
+                f"the server read only {tokens} tokens of the prompt. Give the model a longer context,"
+                " in Ollama with OLLAMA_CONTEXT_LENGTH"
+            )
+        self.whole_tokens, self.whole_bytes = max(self.whole_tokens, tokens), max(self.whole_bytes, size)
+
+
 def report_progress(done: threading.Event) -> None:
     """Steelworks restarts a program that stays silent. The options --timeout and --wait limit the time instead."""
     while not done.wait(PROGRESS_SECONDS):
         print("judge: waiting for the server", file=sys.stderr, flush=True)
 
 
-def reward(row: dict[str, Any], options: argparse.Namespace) -> float:
+def reward(row: dict[str, Any], options: argparse.Namespace, prompts: WholePrompts) -> float:
     done = threading.Event()
     threading.Thread(target=report_progress, args=(done,), daemon=True).start()
     try:
-        return grade(post_patiently(request_body(row, options), options)) / TOP_GRADE
+        body = request_body(row, options)
+        response = post_patiently(body, options)
+        prompts.require(body, response, options)
+        return grade(response) / TOP_GRADE
     finally:
         done.set()
 
@@ -138,10 +177,12 @@ def parse_options() -> argparse.Namespace:
 
 def main() -> None:
     options = parse_options()
+    prompts = WholePrompts()
     for line in sys.stdin:
         row = json.loads(line)
         try:
-            print(json.dumps({"steelworks_id": row["steelworks_id"], "reward": reward(row, options)}), flush=True)
+            value = reward(row, options, prompts)
+            print(json.dumps({"steelworks_id": row["steelworks_id"], "reward": value}), flush=True)
         except NoGradeError as error:
             sys.exit(f"judge: no grade from {options.url}: {error}")
 

@@ -1,6 +1,7 @@
 package org.steelworks.checkpoint.gguf;
 
 import java.util.List;
+import org.steelworks.checkpoint.huggingface.WeightsId;
 
 /**
  * The tokenizer metadata of a GGUF file.
@@ -49,6 +50,14 @@ public record GgufVocabulary(
     /** Returns the EOS token ids that are not exported, because GGUF has only three keys for them. */
     public List<Integer> omittedEosTokenIds() {
         return eosTokenIds.stream().skip(EOS_KEYS.size()).toList();
+    }
+
+    /** Returns this vocabulary with the identifier of its model's weights in the chat template, if it has one. */
+    public GgufVocabulary marking(WeightsId weights) {
+        return chatTemplate == null
+                ? this
+                : new GgufVocabulary(
+                        segmentation, tokens, bosTokenId, addBos, eosTokenIds, weights.markTemplate(chatTemplate));
     }
 
     private void writeTokens(GgufHeader header, String model, String preTokenizer) {

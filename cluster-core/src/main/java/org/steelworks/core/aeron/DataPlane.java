@@ -328,7 +328,8 @@ public final class DataPlane implements Agent, AutoCloseable {
             router.doWork(clock.nanoTime());
             return receiver.doWork() + sender.doWork();
         } catch (AeronException e) {
-            client.requireOpen();
+            // This throws if the call has found the driver lost.
+            client.doWork();
             throw e;
         }
     }

@@ -5,6 +5,7 @@ import io.aeron.Subscription;
 import io.aeron.exceptions.AeronException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.agrona.concurrent.AgentTerminationException;
@@ -49,7 +50,12 @@ final class DriverClient {
      * @throws DataPlaneLost if the driver is gone or has dropped this client
      */
     int doWork() {
+        Throwable before = lastError;
         int workCount = aeron.conductorAgentInvoker().invoke();
+        if (!Objects.equals(lastError, before)) {
+            // A client that has timed out refuses every call, but closes only in its next cycle.
+            workCount += aeron.conductorAgentInvoker().invoke();
+        }
         requireOpen();
         return workCount;
     }

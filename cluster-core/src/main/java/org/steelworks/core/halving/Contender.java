@@ -22,7 +22,7 @@ public record Contender(SweepPoint point, Status status, int round, List<Double>
         DROPPED,
         /** It has failed, and ranks last in its round. */
         FAILED,
-        /** It was stopped or has ended, and takes no part in its round. */
+        /** It has ended or left an incomplete sweep, and takes no part in its round. */
         LEFT,
         /** Every round has kept it. */
         WON

@@ -5,9 +5,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /** The points of all sweeps with halving, as a part of the scheduler's table of jobs. Not thread-safe. */
 public final class Contests {
@@ -28,6 +31,12 @@ public final class Contests {
 
     private final Map<JobId, Entry> entries = new HashMap<>();
     private final Map<Key, Contest> contests = new LinkedHashMap<>();
+
+    private final Predicate<JobId> isStopped;
+
+    public Contests(Predicate<JobId> isStopped) {
+        this.isStopped = isStopped;
+    }
 
     /** Returns null if the job was deleted, or is in no such sweep. */
     public @Nullable Contender find(JobId job) {
@@ -79,6 +88,26 @@ public final class Contests {
         }
     }
 
+    /** Whether the job's sweep lacks points that were never submitted. */
+    public boolean isIncomplete(JobId job) {
+        Entry entry = entries.get(job);
+        return entry != null
+                && HalvingRule.unsubmitted(contest(entry).jobs().values(), deletedPoints(contest(entry))) > 0;
+    }
+
+    /** Returns the points of the job's sweep that compete, but have not reached the round in which it waits. */
+    public List<JobId> behind(JobId job) {
+        Contender ahead = find(job);
+        if (ahead == null || !ahead.waits()) {
+            return List.of();
+        }
+        return contest(Objects.requireNonNull(entries.get(job))).jobs().entrySet().stream()
+                .filter(other ->
+                        other.getValue().competes() && other.getValue().costs().size() <= ahead.round())
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
     private Contest contest(Entry entry) {
         return contests.computeIfAbsent(entry.key(), key -> new Contest(new LinkedHashMap<>(), new HashMap<>()));
     }
@@ -103,7 +132,12 @@ public final class Contests {
             }
             HalvingRule.Decision one = HalvingRule.decide(contest.jobs(), deletedPoints(contest));
             all.verdicts().putAll(one.verdicts());
-            all.waits().putAll(one.waits());
+            Reason undecided = contest.jobs().entrySet().stream()
+                    .filter(job -> job.getValue().status() == Contender.Status.TRAINING && isStopped.test(job.getKey()))
+                    .findFirst()
+                    .map(job -> ReasonCode.HALVING_UNDECIDED.of(job.getKey().value()))
+                    .orElse(Reason.NONE);
+            one.waits().forEach((job, reason) -> all.waits().put(job, undecided.isEmpty() ? reason : undecided));
         }
         return all;
     }

@@ -49,11 +49,7 @@ public final class HalvingRule {
         }
         int round = earliest.getAsInt();
         SweepPoint any = competing.get(0).point();
-        long unsubmitted = any.points()
-                - Stream.concat(jobs.values().stream().map(Contender::point), deleted.stream())
-                        .map(SweepPoint::index)
-                        .distinct()
-                        .count();
+        long unsubmitted = unsubmitted(jobs.values(), deleted);
         boolean complete =
                 unsubmitted <= 0 && competing.stream().allMatch(each -> each.waits() || each.round() > round);
         List<Integer> ranking = complete ? rank(jobs.values(), round) : List.of();
@@ -70,6 +66,14 @@ public final class HalvingRule {
             }
         });
         return decision;
+    }
+
+    /** The number of a sweep's points that have neither a job nor a deleted one. */
+    static long unsubmitted(Collection<Contender> jobs, Collection<SweepPoint> deleted) {
+        List<SweepPoint> known = Stream.concat(jobs.stream().map(Contender::point), deleted.stream())
+                .toList();
+        return known.getFirst().points()
+                - known.stream().map(SweepPoint::index).distinct().count();
     }
 
     /** Returns the round, counted from 1, if this is the reason of a dropped job. */

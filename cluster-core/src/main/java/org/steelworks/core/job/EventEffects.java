@@ -219,7 +219,7 @@ record EventEffects(JobTable table, JournalMark markBefore) implements JobEvent.
     public void on(JobEvent.Judged event) {
         Job job = table.jobOf(event);
         if (job != null) {
-            table.contests().change(job.id(), contender -> contender.judged(event.kept()));
+            table.judge(job.id(), event.kept());
             table.replace(event, before -> before.judged(event));
         }
     }

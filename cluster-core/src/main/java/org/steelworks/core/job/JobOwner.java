@@ -32,7 +32,11 @@ public record JobOwner(String name, int jobs, int workers, String token, boolean
 
     /** Whether this token submitted a job. Jobs of earlier versions recorded only the token's name. */
     public boolean owns(JobView job) {
-        JobOwner other = job.owner();
+        return isSameToken(job.owner());
+    }
+
+    /** @param other a job's owner, or null */
+    public boolean isSameToken(JobOwner other) {
         return other != null && (other.token == null ? other.name.equals(name) : other.token.equals(token));
     }
 

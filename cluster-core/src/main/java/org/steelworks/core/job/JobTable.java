@@ -77,7 +77,7 @@ public final class JobTable {
     private final Map<JobId, JobRecord.Deletion> deletions = new HashMap<>();
     private final Map<String, Long> versions = new HashMap<>();
     private final WorkerHours workerHours = new WorkerHours();
-    private final Contests contests = new Contests();
+    private final Contests contests = new Contests(this::isStopped);
 
     // Indexes of the records
     private final Map<String, Submission> submissions = new HashMap<>();
@@ -518,16 +518,34 @@ public final class JobTable {
         leaveSweepIfEnded(event);
     }
 
-    /** Only the end of its node stops a point without taking it out of its sweep. */
+    /** Applies a verdict. A point that has not reached that round has missed it, and leaves the sweep. */
+    void judge(JobId id, boolean isKept) {
+        for (JobId late : contests.behind(id)) {
+            contests.change(late, Contender::left);
+            touch(late.value(), mark.clock());
+        }
+        contests.change(id, contender -> contender.judged(isKept));
+    }
+
+    private boolean isStopped(JobId id) {
+        Job job = find(id);
+        return job != null && job.state() == JobState.STOPPED;
+    }
+
+    /**
+     * A stopped point stays in its sweep, because the winner would otherwise depend on time. Only a sweep that lacks
+     * points lets it go, since that may never be decided.
+     */
     void leaveSweepIfEnded(JobEvent event) {
         Job job = jobOf(event);
         if (job == null) {
             return;
         }
+        boolean isAskedStop = (event instanceof JobEvent.StopAsked || event instanceof JobEvent.Stopped)
+                && !job.reason().is(ReasonCode.INTERRUPTED);
         if (job.state() == JobState.FAILED) {
             contests.change(job.id(), Contender::failed);
-        } else if ((job.state().ended() || job.state() == JobState.STOPPING)
-                && !job.reason().is(ReasonCode.INTERRUPTED)) {
+        } else if (job.state() == JobState.SUCCEEDED || (isAskedStop && contests.isIncomplete(job.id()))) {
             contests.change(job.id(), Contender::left);
         }
     }

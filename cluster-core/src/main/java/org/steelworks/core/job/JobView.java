@@ -60,6 +60,34 @@ public record JobView(
         RunningTime time)
         implements JobMessage {
 
+    public JobView withCause(Reason other) {
+        return new JobView(
+                id,
+                name,
+                kind,
+                state,
+                other,
+                priority,
+                step,
+                steps,
+                loss,
+                tokensPerSecond,
+                generation,
+                workers,
+                dir,
+                submittedMs,
+                changedMs,
+                cleaning,
+                owner,
+                lostSteps,
+                training,
+                group,
+                exempt,
+                results,
+                trust,
+                time);
+    }
+
     /** The cause in English. */
     public String reason() {
         return cause.english();

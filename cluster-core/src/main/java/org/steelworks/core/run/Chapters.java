@@ -26,6 +26,8 @@ final class Chapters {
 
     private Chapter chapter;
     private boolean hasCorrectedWorker;
+    /** Whether the fingerprint is that of a worker which has yet to repeat a recorded step. */
+    private boolean isAssumed;
 
     Chapters(
             RunAssignment assignment,
@@ -117,7 +119,16 @@ final class Chapters {
     Reason explain(Reason mismatch) {
         return hasCorrectedWorker && mayDifferByCorrection()
                 ? mismatch.withDetail(ReasonCode.STEP_UNCORRECTED.of())
-                : mismatch;
+                : isAssumed ? mismatch.withDetail(ReasonCode.STEP_OF_UNKNOWN_WORKERS.of()) : mismatch;
+    }
+
+    /** Ends a request for a new chapter, and journals a fingerprint that the recorded steps have now confirmed. */
+    void onRecorded() {
+        mismatchedWorkers.clearRequest();
+        if (isAssumed) {
+            isAssumed = false;
+            journal.accept(new RunDriver.JournalWrite(beginEvent(chapter), () -> {}));
+        }
     }
 
     /**
@@ -132,13 +143,18 @@ final class Chapters {
             return Optional.of(ReasonCode.FINGERPRINT_UNKNOWN.of());
         }
         assumeFingerprint(workerFingerprint);
-        journal.accept(new RunDriver.JournalWrite(beginEvent(chapter), () -> {}));
+        // A wrong guess in the journal would keep a later resume from beginning the chapter that the run needs.
+        isAssumed = hasRecordedSteps;
+        if (!isAssumed) {
+            journal.accept(new RunDriver.JournalWrite(beginEvent(chapter), () -> {}));
+        }
         return Optional.empty();
     }
 
     /** Journals a chapter that storage has begun, and runs {@code onDurable} once the event is durable. */
     void onBegun(Chapter next, Runnable onDurable) {
         chapter = next;
+        isAssumed = false;
         journal.accept(new RunDriver.JournalWrite(beginEvent(next), () -> {
             mismatchedWorkers.clearRequest();
             mismatchedWorkers.clear();

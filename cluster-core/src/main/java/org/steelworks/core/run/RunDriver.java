@@ -88,6 +88,8 @@ final class RunDriver implements CoordinatorPort {
     /** The last generation that this driver has passed to the feed and to storage, or 0. */
     private long servedGeneration;
 
+    private int writesAwaitingSpace;
+
     private long timesShownNs;
     private List<WorkerTime> shownTimes = List.of();
 
@@ -281,7 +283,7 @@ final class RunDriver implements CoordinatorPort {
             life.onWorkersLeft();
             end(step, false, new RunUpdate.Stopped(step), Reason.NONE);
         } else {
-            stops.stopWhenDue(nowNs());
+            stops.stopWhenDue(writesAwaitingSpace > 0, nowNs());
         }
     }
 
@@ -425,7 +427,9 @@ final class RunDriver implements CoordinatorPort {
 
     /** If this write fails, the coordinator restarts. Too many restarts without progress fail the job. */
     private <T> void writeWhenPossible(String operation, Supplier<CompletionStage<T>> write, Consumer<T> input) {
+        writesAwaitingSpace++;
         environment.await("waiting for disk space", storage.awaitSpace(), space -> {
+            writesAwaitingSpace--;
             if (!life.hasResult()) {
                 environment.await(operation, write.get(), input);
             }
@@ -468,7 +472,7 @@ final class RunDriver implements CoordinatorPort {
             return;
         }
         RunProgress progress = ((RunStorage.Durable) outcome).progress();
-        chapters.mismatchedWorkers().clearRequest();
+        chapters.onRecorded();
         durableStep = Math.max(durableStep, progress.step());
         devices.onRecorded(progress.step());
         // Progress ends the scheduler's request for a new chapter, so the new kind of device must be reported first.

@@ -18,11 +18,17 @@ final class StopTiming {
     /** The shorter wait on node shutdown. The node's own workers either register at once or have no state. */
     private static final long SUSPEND_GRACE_NS = 1_500_000_000L;
 
+    /** A stop waits this long for storage that fails. Freeing the disk may need the job to end first. */
+    private static final long FAILING_STORAGE_NS = 30_000_000_000L;
+
     private final RunLife life;
     private final CoordinatorMachine machine;
     private final long startNs;
     /** The last time at which no member with unsaved steps was missing. */
     private long hadStateNs;
+
+    /** The last time at which no stop was held up by storage. */
+    private long unhinderedNs;
 
     private Reason stopCause = ReasonCode.STOP_REQUESTED.of();
 
@@ -31,6 +37,7 @@ final class StopTiming {
         this.machine = machine;
         this.startNs = startNs;
         this.hadStateNs = startNs;
+        this.unhinderedNs = startNs;
     }
 
     void onStop(RunCommand.Stop command) {
@@ -45,7 +52,18 @@ final class StopTiming {
                 && machine.isLookingForState();
     }
 
-    void stopWhenDue(long nowNs) {
+    /** @param awaitsSpace whether a new chapter or a data change waits for disk space */
+    void stopWhenDue(boolean awaitsSpace, long nowNs) {
+        if (life.request() != RunLife.Request.STOP
+                || life.hasResult()
+                || !(awaitsSpace || machine.departures().failsToSaveEnd())) {
+            unhinderedNs = nowNs;
+        }
+        // A rollback discards the workers' state, so there is nothing to wait for.
+        long patienceNs = life.is(RunLife.State.ROLLING_BACK) && awaitsSpace ? STOP_GRACE_NS : FAILING_STORAGE_NS;
+        if (nowNs - unhinderedNs >= patienceNs) {
+            machine.departures().stopWithoutSaving();
+        }
         if (!life.is(RunLife.State.STOPPING)) {
             return;
         }

@@ -3,6 +3,7 @@ package org.steelworks.core.step;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.AuditDigests;
@@ -577,6 +578,11 @@ public final class StepMachine {
         }
         if (!outcome.finite() && !skipped) {
             reports.reportNonFinite(outcome);
+            return;
+        }
+        Optional<String> refusal = spec.refusal().apply(outcome.decision());
+        if (refusal.isPresent()) {
+            onFailed(refusal.get());
             return;
         }
         Double validationLoss = ValidationLosses.mean(

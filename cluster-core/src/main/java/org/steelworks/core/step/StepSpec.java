@@ -1,10 +1,12 @@
 package org.steelworks.core.step;
 
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.function.LongToDoubleFunction;
 import org.steelworks.core.bucket.UpdateUnits;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.Decision;
 
 /**
  * The step settings from a run's recipe, identical on every member.
@@ -19,6 +21,7 @@ import org.steelworks.core.digest.Digest128;
  * @param validationDue whether to validate the weights after a step; step 0 means the initial weights
  * @param validationBatches micro-batches per validation
  * @param digestFold combines bucket digests in bucket order
+ * @param refusal returns why a step must not be applied, which fails the run
  */
 public record StepSpec(
         int leaves,
@@ -30,7 +33,8 @@ public record StepSpec(
         LongPredicate snapshotDue,
         LongPredicate validationDue,
         int validationBatches,
-        Function<Digest128[], Digest128> digestFold) {
+        Function<Digest128[], Digest128> digestFold,
+        Function<Decision, Optional<String>> refusal) {
     /** The number of buckets. */
     public int buckets() {
         return units.bucketCount();

@@ -15,11 +15,13 @@ import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -462,6 +464,25 @@ class DataPlaneTest {
         sender.send(receiver, reducedKey(0), randomBytes(10, 14));
 
         assertThatThrownBy(() -> await("the failure", () -> false, receiver)).hasMessage("no memory for it");
+    }
+
+    @Test
+    void shouldReportTheLossInTheFirstCycleAfterALongPause() {
+        startDriver();
+        TestPeer sink = peer("a", 1, LinkFaults.NONE);
+        AtomicLong pausedNs = new AtomicLong();
+        try (DataPlane plane = DataPlane.open(new DataPlaneContext(
+                settings,
+                driver.driverFolder(),
+                new Endpoint("machine-1", 2, "127.0.0.1:0"),
+                sink,
+                LinkFaults.NONE,
+                () -> System.nanoTime() + pausedNs.get(),
+                settings.idleStrategy()))) {
+            pausedNs.set(Duration.ofHours(1).toNanos());
+
+            assertThatThrownBy(plane::doWork).isInstanceOf(DataPlaneLost.class);
+        }
     }
 
     @Test

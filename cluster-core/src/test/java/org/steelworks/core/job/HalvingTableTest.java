@@ -112,7 +112,7 @@ class HalvingTableTest {
     }
 
     @Test
-    void shouldNotCountTheWaitAsRunningTimeNorWaitForAPointWhoseTimeRanOut() {
+    void shouldNotCountTheWaitAsRunningTimeAndLeaveTheRoundUndecidedForAPointWhoseTimeRanOut() {
         String waiting = submit(0);
         String late = submit(1);
         List.of(waiting, late).forEach(id -> table.apply(new JobEvent.TimeLimited(FENCE, 0, id, 1)));
@@ -122,14 +122,19 @@ class HalvingTableTest {
         assertThat(table.contests().decide().verdicts()).isEmpty();
 
         table.apply(new JobEvent.TimeRanOut(FENCE, 1002, late, ReasonCode.TIME_LIMIT.of("1s", late)));
-        assertThat(status(late)).isEqualTo(Contender.Status.LEFT);
-        assertThat(table.contests().decide().verdicts().get(new JobId(waiting)).reason())
-                .hasToString("kept in round 1 of 1: its setting ranked 1 of 2, and the sweep kept 1");
+        table.apply(new JobEvent.Stopped(FENCE, 1002, late, 10));
+        assertThat(table.contests().decide().verdicts()).isEmpty();
+        assertThat(table.contests().decide().waits().values()).containsOnly(ReasonCode.HALVING_UNDECIDED.of(late));
+
+        table.apply(new JobEvent.Resumed(FENCE, 1002, late, false));
+        halt(late, 1);
+        assertThat(table.contests().decide().verdicts().get(new JobId(late)).reason())
+                .hasToString("kept in round 1 of 1: its setting ranked 1 of 3, and the sweep kept 1");
         assertThat(table.time(new JobId(waiting)).at(1002).usedMs()).isEqualTo(1);
     }
 
     @Test
-    void shouldTakeAPointOutForAStopOrAFailureButNotForTheEndOfItsNode() {
+    void shouldTakeAPointOutForAFailureButNotForAStopOrTheEndOfItsNode() {
         String interrupted = reachRound(0, 1);
         String stopping = submit(1);
         String failed = submit(2);
@@ -140,7 +145,19 @@ class HalvingTableTest {
         table.apply(new JobEvent.Resumed(FENCE, 5, failed, false));
 
         assertThat(List.of(status(interrupted), status(stopping), status(failed)))
-                .containsExactly(Contender.Status.WAITING, Contender.Status.LEFT, Contender.Status.FAILED);
-        assertThat(table.contests().decide().verdicts()).containsOnlyKeys(new JobId(interrupted));
+                .containsExactly(Contender.Status.WAITING, Contender.Status.TRAINING, Contender.Status.FAILED);
+        assertThat(table.contests().decide().verdicts()).isEmpty();
+
+        // Journals of 0.5.0 have verdicts that did not wait for a stopped point.
+        table.apply(new JobEvent.Judged(FENCE, 6, interrupted, true, Reason.NONE));
+        assertThat(status(stopping)).isEqualTo(Contender.Status.LEFT);
+    }
+
+    @Test
+    void shouldLetAStoppedPointLeaveASweepThatLacksPoints() {
+        String only = reachRound(0, 1);
+        table.apply(new JobEvent.StopAsked(FENCE, 4, only));
+
+        assertThat(status(only)).isEqualTo(Contender.Status.LEFT);
     }
 }

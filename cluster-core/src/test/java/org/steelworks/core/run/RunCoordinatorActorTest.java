@@ -778,6 +778,29 @@ class RunCoordinatorActorTest {
     }
 
     @Test
+    void shouldStillBeginAChapterAfterWorkersHaveFailedToRepeatStepsWithoutAFingerprint() {
+        synchronized (disk) {
+            disk.ledger.put(1L, ScriptedWorker.decision(1));
+            disk.replayMismatchStep = 1;
+        }
+        launch(2, 1);
+        worker(FINGERPRINT);
+        worker(FINGERPRINT);
+        awaitRunning(1);
+        advance(2);
+        assertThat(((RunUpdate.Failed) awaitEnd()).cause().english()).contains("--new-chapter");
+
+        coordinator = kit.spawn(RunCoordinator.create(
+                assignment(2, 2).withNewChapter(true),
+                new InMemoryRunStorage(disk),
+                feed(),
+                parent.getRef(),
+                Clock.systemUTC()));
+
+        await().atMost(DEADLINE).until(() -> withDiskLock(() -> disk.chapter.number()) == 2);
+    }
+
+    @Test
     void shouldFailTheRunWhenAReplayedStepDiffersFromTheLedger() {
         launch(2, 1);
         worker(FINGERPRINT);
@@ -892,6 +915,25 @@ class RunCoordinatorActorTest {
         assertThat(withDiskLock(() -> List.copyOf(disk.events)))
                 .extracting(RunNotice::type)
                 .endsWith(RunNotice.Type.CHAPTER, RunNotice.Type.FAILED);
+    }
+
+    @Test
+    void shouldStopWhileARollbackWaitsForSpace() {
+        launch(2, 1);
+        worker(FINGERPRINT);
+        worker(FINGERPRINT);
+        awaitRunning(1);
+        advance(4);
+        awaitRecorded(3);
+        disk.full = true;
+        workers.get(1).reportReplicaMismatch();
+        await().atMost(DEADLINE).until(() -> withDiskLock(() -> disk.blockedRollbacks) == 1);
+
+        coordinator.tell(new RunCoordinator.SchedulerCommand(new RunCommand.Stop()));
+
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Stopped(0));
+        assertThat(withDiskLock(() -> disk.events.getLast().cause().is(ReasonCode.STOPPED_UNSAVED)))
+                .isTrue();
     }
 
     @Test

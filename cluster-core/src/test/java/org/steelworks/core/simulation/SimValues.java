@@ -5,6 +5,7 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.steelworks.core.bucket.UpdateUnits;
@@ -72,7 +73,8 @@ public final class SimValues {
                         step -> step % snapshotEvery == 0 || step == steps,
                         step -> step % VALIDATE_EVERY == 0 || step == steps,
                         VALIDATION_BATCHES,
-                        SimValues::combineDigests),
+                        SimValues::combineDigests,
+                        decision -> Optional.empty()),
                 steps,
                 nonFiniteStep,
                 bf16,
@@ -101,7 +103,8 @@ public final class SimValues {
                 spec.snapshotDue().or(rounds::contains),
                 spec.validationDue().or(rounds::contains),
                 spec.validationBatches(),
-                spec.digestFold());
+                spec.digestFold(),
+                spec.refusal());
         return new SimValues(next, steps, nonFiniteStep, bf16, dataChangeSteps, chapterStartSteps, replies);
     }
 

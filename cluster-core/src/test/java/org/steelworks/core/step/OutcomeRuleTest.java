@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -25,7 +26,8 @@ class OutcomeRuleTest {
                 step -> false,
                 step -> false,
                 0,
-                parts -> parts[0]);
+                parts -> parts[0],
+                decision -> Optional.empty());
         Prepared prepared = new Prepared(
                 1,
                 new int[] {0},

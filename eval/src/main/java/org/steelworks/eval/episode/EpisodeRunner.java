@@ -6,7 +6,7 @@ import org.steelworks.eval.inference.GenerationQueue;
 
 /** Plays episodes between a loaded model and an environment. Not thread-safe. */
 public interface EpisodeRunner extends AutoCloseable {
-    /** The number of episodes that are played at once on this queue. It asks the environment for its capacity. */
+    /** The number of episodes to pass to {@link #play} at once. It asks the environment for its capacity. */
     int batchSize(GenerationQueue queue);
 
     /**

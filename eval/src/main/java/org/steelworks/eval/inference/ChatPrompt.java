@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.steelworks.data.finetune.example.TemplateRule;
 import org.steelworks.text.chat.CallFormat;
@@ -209,8 +208,11 @@ public final class ChatPrompt {
 
     /** Whether the template's source mentions the given variable. */
     public boolean referencesVariable(String option) {
-        return Pattern.compile("\\b" + Pattern.quote(option) + "\\b")
-                .matcher(template.text())
-                .find();
+        return renderer.template().program().references(option);
+    }
+
+    /** See {@link ChatRenderer#toolPrelude}. */
+    public String toolPrelude() {
+        return renderer.toolPrelude();
     }
 }

@@ -80,7 +80,7 @@ final class ConventionReader {
         Optional<Path> tokenizer = Optional.ofNullable(override);
         return new ModelConventions(
                 tokenizer,
-                new Format(templateIn(tokenizer), false, List.of()),
+                new Format(templateIn(tokenizer), false, List.of(), false),
                 new Settings(Optional.of(spec), Optional.empty(), true));
     }
 
@@ -91,7 +91,7 @@ final class ConventionReader {
                 && InferenceDefaults.endToken(tokenizer.orElseThrow()).isPresent();
         return new ModelConventions(
                 tokenizer,
-                new Format(template, isFineTuned, isFineTuned ? InferenceDefaults.classes(folder) : List.of()),
+                new Format(template, isFineTuned, isFineTuned ? InferenceDefaults.classes(folder) : List.of(), false),
                 new Settings(spec, Optional.of(InferenceDefaults.readGenerationConfig(folder)), false));
     }
 
@@ -105,12 +105,13 @@ final class ConventionReader {
                     new Format(
                             Optional.of(trained.get().template()),
                             true,
-                            trained.get().classes()),
+                            trained.get().classes(),
+                            trained.get().usesTools()),
                     new Settings(spec, Optional.ofNullable(trained.get().generation()), true));
         }
         return new ModelConventions(
                 tokenizer,
-                new Format(templateIn(tokenizer), false, List.of()),
+                new Format(templateIn(tokenizer), false, List.of(), false),
                 new Settings(
                         spec,
                         settingsOfStart(run, followsPaths)

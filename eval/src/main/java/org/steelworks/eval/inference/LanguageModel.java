@@ -15,6 +15,7 @@ import java.util.function.Function;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
 import org.steelworks.checkpoint.huggingface.Nf4Source;
 import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.checkpoint.huggingface.WeightsId;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.model.ParameterInit;
 import org.steelworks.core.model.ParameterTable;
@@ -64,6 +65,7 @@ public final class LanguageModel implements AutoCloseable {
     private Decoder<?> decoder;
 
     private ModelConventions conventions;
+    private Optional<WeightsId> weightsId = Optional.empty();
 
     private LanguageModel(
             String name, ModelSize size, List<String> notes, Optional<Tokenizer> tokenizer, DeviceThread device) {
@@ -134,7 +136,9 @@ public final class LanguageModel implements AutoCloseable {
                 if (loadedTokenizer.isPresent()) {
                     conventions = conventions.withThinking(choice.thinking(), loadedTokenizer.get());
                 }
+                WeightsId id = WeightsId.of(ParameterTable.of(folder.spec()), folder.source());
                 LanguageModel model = start(folder.name(), size, folder.notes(), weights, loadedTokenizer, modelDevice);
+                model.weightsId = Optional.of(id);
                 model.conventions = conventions;
                 return model;
             } catch (IOException | RuntimeException e) {
@@ -305,6 +309,11 @@ public final class LanguageModel implements AutoCloseable {
 
     public boolean hasTokenizer() {
         return tokenizer.isPresent();
+    }
+
+    /** Identifies the weights as their files have them. Empty for random weights. */
+    public Optional<WeightsId> weightsId() {
+        return weightsId;
     }
 
     /** The digest of the loaded weights, independent of their file format. */

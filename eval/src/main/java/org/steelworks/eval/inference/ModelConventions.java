@@ -39,8 +39,9 @@ public final class ModelConventions {
      * @param template the template of training, or else the one in the tokenizer's files
      * @param isFineTuned whether Steelworks fine-tuned the model
      * @param classes the fixed set of answers in the training data, or empty if they were free text
+     * @param usesTools whether a run has trained with tools, which its template may not render by itself
      */
-    record Format(Optional<ChatTemplateText> template, boolean isFineTuned, List<String> classes) {}
+    record Format(Optional<ChatTemplateText> template, boolean isFineTuned, List<String> classes, boolean usesTools) {}
 
     /**
      * @param spec empty if the configuration is not at hand
@@ -117,6 +118,15 @@ public final class ModelConventions {
     /** The model's own template: that of its training, or else its tokenizer's. A base model may have none. */
     public Optional<ChatTemplateText> template() {
         return format.template;
+    }
+
+    /** The {@link #template} for other programs. It also renders the tools that training has written into messages. */
+    public Optional<ChatTemplateText> exportedTemplate(Tokenizer opened) throws IOException {
+        if (!format.usesTools) {
+            return template();
+        }
+        String prelude = chat(opened).toolPrelude();
+        return template().map(own -> new ChatTemplateText(own.where(), prelude + own.text(), own.tokens()));
     }
 
     /** The {@link #template}, or else the plain one. Empty if the model is prompted in ChatML, or cannot chat. */
@@ -264,8 +274,8 @@ public final class ModelConventions {
 
     /** Returns these conventions for prompts in another template. A trained end of turn stays an end token. */
     public ModelConventions withTemplate(ChatTemplateText template, Tokenizer opened) throws IOException {
-        ModelConventions changed =
-                new ModelConventions(tokenizer, new Format(Optional.of(template), isFineTuned(), classes()), settings);
+        ModelConventions changed = new ModelConventions(
+                tokenizer, new Format(Optional.of(template), isFineTuned(), classes(), format.usesTools), settings);
         List<Integer> trained = isFineTuned() ? formatEnds(opened) : List.of();
         return trained.isEmpty() ? changed : changed.withEndTokens(trained, opened);
     }
@@ -323,12 +333,16 @@ public final class ModelConventions {
     /**
      * Returns the conventions of a run that fine-tunes this model, and records them in its existing {@code examples}
      * folder.
+     *
+     * @param hasTools whether the run's examples or its environment may have tools
      */
     public ModelConventions recordFineTuning(
-            ChatTemplateText template, List<String> classes, Tokenizer opened, Path run) throws IOException {
+            ChatTemplateText template, List<String> classes, boolean hasTools, Tokenizer opened, Path run)
+            throws IOException {
         Settings inherited = withTemplate(template, opened).settings;
-        new TrainedChatFormat(template, inherited.generation.orElse(null), classes).write(run);
-        return new ModelConventions(tokenizer, new Format(Optional.of(template), true, classes), inherited);
+        boolean usesTools = hasTools || format.usesTools;
+        new TrainedChatFormat(template, inherited.generation.orElse(null), classes, usesTools).write(run);
+        return new ModelConventions(tokenizer, new Format(Optional.of(template), true, classes, usesTools), inherited);
     }
 
     /** Returns what an export writes, so that its folder has these conventions. */
@@ -337,8 +351,8 @@ public final class ModelConventions {
         if (!isFineTuned() || tokenizer.isEmpty()) {
             return new InferenceDefaults(null, generation);
         }
-        ChatTemplateText template = template().orElseThrow();
         try (Tokenizer opened = Tokenizer.open(tokenizer.get())) {
+            ChatTemplateText template = exportedTemplate(opened).orElseThrow();
             ChatPrompt chat = chat(opened);
             if (chat.callEndToken().isPresent()) {
                 generation = withEndTokens(formatEnds(opened), Set.of(), specFor(opened))

@@ -25,17 +25,20 @@ import org.steelworks.text.tokens.ChatTemplateText;
  * @param template the chat template used in training, with its default system message
  * @param generation the starting model's generation settings, or null if that model was pretrained with Steelworks
  * @param classes the fixed set of answers in the training data, or empty if they were free text
+ * @param usesTools whether this or an earlier run has trained with tools. A file that does not say counts as true
  */
 record TrainedChatFormat(
         ChatTemplateText template,
         ObjectNode generation,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> classes) {
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> classes,
+        Boolean usesTools) {
     private static final String EXAMPLES = "examples";
     private static final String FILE = "prompt.json";
     static final String RECIPE = "recipe.resolved.yaml";
 
     TrainedChatFormat {
         classes = classes == null ? List.of() : List.copyOf(classes);
+        usesTools = usesTools == null || usesTools;
     }
 
     /**
@@ -82,7 +85,7 @@ record TrainedChatFormat(
                 ? InferenceDefaults.readGenerationConfig(startingModel)
                 : JsonNodeFactory.instance.objectNode();
         return TemplateRule.forTraining(name, null, ChatTemplateText.in(tokenizer))
-                .map(template -> new TrainedChatFormat(template, generation, List.of()));
+                .map(template -> new TrainedChatFormat(template, generation, List.of(), true));
     }
 
     /** Writes {@code prompt.json} into the run's existing {@code examples} folder. */

@@ -2,11 +2,13 @@ package org.steelworks.gpu.kernel;
 
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 
 /** The progress counter of a device thread. That thread advances it, and any thread may read it. */
 public final class DeviceProgress {
     private static final ThreadLocal<DeviceProgress> CURRENT = new ThreadLocal<>();
+    private static final LongAdder UNITS_OF_PROCESS = new LongAdder();
 
     private final AtomicLong completedUnits = new AtomicLong();
     private volatile long threadId;
@@ -22,6 +24,7 @@ public final class DeviceProgress {
         DeviceProgress progress = CURRENT.get();
         if (progress != null) {
             progress.completedUnits.incrementAndGet();
+            UNITS_OF_PROCESS.increment();
         }
     }
 
@@ -36,6 +39,11 @@ public final class DeviceProgress {
     /** Units of work so far. */
     public long completedUnits() {
         return completedUnits.get();
+    }
+
+    /** Units of work of all device threads so far. */
+    public static long unitsOfProcess() {
+        return UNITS_OF_PROCESS.sum();
     }
 
     /** CPU time of the device thread so far. */

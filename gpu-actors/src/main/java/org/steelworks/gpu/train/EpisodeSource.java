@@ -1,5 +1,6 @@
 package org.steelworks.gpu.train;
 
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -14,6 +15,7 @@ import org.steelworks.core.reward.EpisodePlayer;
 import org.steelworks.core.reward.Policy;
 import org.steelworks.core.reward.ReplyKey;
 import org.steelworks.core.reward.ReplyRecord;
+import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.reward.RewardFunction.Answer;
 import org.steelworks.core.reward.RewardFunction.ScoredAnswer;
@@ -163,9 +165,25 @@ final class EpisodeSource {
                 .toList();
         List<List<ScoredAnswer>> scores =
                 playOrRepeat(batch.key, new ScoreEntry(groups, judge, onProgress), onProgress);
+        // After the first step, a refusal would strand a run, because its record cannot begin later.
+        if (!isRecorded && batch.key.step() == 1 && batch.indices[0] >= 0) {
+            requireSameRewards(scores, playOrRepeat(batch.key, new ScoreEntry(groups, judge, onProgress), onProgress));
+        }
         return IntStream.range(0, groups.size())
                 .mapToObj(task -> Episode.ofAll(prompts.get(task).prompt(), answers.get(task), scores.get(task)))
                 .toList();
+    }
+
+    private static void requireSameRewards(List<List<ScoredAnswer>> first, List<List<ScoredAnswer>> second) {
+        Iterator<ScoredAnswer> again = second.stream().flatMap(List::stream).iterator();
+        for (ScoredAnswer answer : first.stream().flatMap(List::stream).toList()) {
+            double reward = again.next().reward();
+            if (Double.compare(answer.reward(), reward) != 0) {
+                throw new RewardFailed("the reward program gave one answer " + answer.reward() + " and then " + reward
+                        + ", so the run could not repeat its steps after a failure. Make the program deterministic, or"
+                        + " set grpo.reward.record: true");
+            }
+        }
     }
 
     private List<List<Episode>> dialogues(Batch batch, EpisodePlayer player, Policy untimed, Runnable onProgress) {

@@ -8,6 +8,7 @@ import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.run.machine.RunPlanSettings;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.step.StepSpec;
+import org.steelworks.gpu.objective.MissingRewardRule;
 import org.steelworks.gpu.optim.LearningRateSchedule;
 
 /** Builds a run's {@link StepSpec} from its recipe, identically for cluster members and replays. */
@@ -31,6 +32,7 @@ public final class StepSpecs {
                 step -> endsStage.test(step) || step % checkpointEvery == 0,
                 step -> validates && (endsStage.test(step) || step % validateEvery == 0),
                 setup.validationBatches(),
-                parts -> Digest128.combine(Arrays.asList(parts)));
+                parts -> Digest128.combine(Arrays.asList(parts)),
+                decision -> MissingRewardRule.failure(setup.objective(), decision.step(), decision.figures()));
     }
 }

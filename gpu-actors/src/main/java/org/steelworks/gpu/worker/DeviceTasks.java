@@ -39,7 +39,6 @@ import org.steelworks.core.step.StepMachine;
 import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.model.ComputeCancelled;
-import org.steelworks.gpu.objective.MissingRewardRule;
 import org.steelworks.gpu.reduce.BucketReducer;
 import org.steelworks.gpu.state.MachineWeights;
 import org.steelworks.gpu.state.UnusedPages;
@@ -364,8 +363,6 @@ final class DeviceTasks {
     }
 
     void apply(Decision decision, int[] buckets) {
-        MissingRewardRule.failure(setup.objective(), decision.step(), decision.figures())
-                .ifPresent(reason -> agentExecutor.accept(() -> machine.onFailed(reason)));
         String name = "apply step " + decision.step();
         IntConsumer onUpdated = bucket -> agentExecutor.accept(() -> machine.onUpdated(decision.step(), bucket));
         Consumer<BitSet> onApplied = lost -> machine.onApplied(decision.step(), buckets, lost, System.nanoTime());

@@ -213,6 +213,7 @@ final class Gemma4Family extends BlockFamily {
                         Feature.WINDOWS,
                         Feature.LAYER_SIZES,
                         Feature.MERGES,
+                        Feature.OLLAMA_RENDERS,
                         Feature.REQUIRED_ROPE_DIVISORS)
                 .needsLayers(spec, LayerType.SLIDING_ATTENTION)
                 .printing(

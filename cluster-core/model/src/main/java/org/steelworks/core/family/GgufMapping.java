@@ -40,6 +40,8 @@ public final class GgufMapping {
         LAYER_SIZES,
         /** Ollama splits text by the merges, even if the tokenizer is of SentencePiece's kind. */
         MERGES,
+        /** Ollama writes the prompts with code of its own, and ignores a Modelfile's template. */
+        OLLAMA_RENDERS,
         /** The file may have a divisor for each RoPE frequency, as Llama 3's and proportional scaling need. */
         ROPE_DIVISORS,
         /** The file must have those divisors even if all are 1. */

@@ -21,6 +21,7 @@ public record Reason(String code, String literal, List<Reason> arguments, List<R
     /** The empty reason. */
     public static final Reason NONE = plain("");
 
+    private static final Pattern NAME_OR_NUMBER = Pattern.compile("\\p{Graph}{0,100}");
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{(\\d)(?::([a-z ]+))?}");
 
     public Reason {
@@ -123,6 +124,15 @@ public record Reason(String code, String literal, List<Reason> arguments, List<R
         String value = index < values.size() ? values.get(index) : "?";
         String noun = placeholder.group(2);
         return noun == null ? value : value + " " + noun + (value.equals("1") ? "" : "s");
+    }
+
+    /** Returns this reason without the texts that could quote a job's data. Names and numbers stay. */
+    public Reason withoutFreeText() {
+        return new Reason(
+                code,
+                NAME_OR_NUMBER.matcher(literal).matches() ? literal : "[hidden]",
+                arguments.stream().map(Reason::withoutFreeText).toList(),
+                details.stream().map(Reason::withoutFreeText).toList());
     }
 
     @Override

@@ -61,10 +61,14 @@ public enum ReasonCode {
     HALVING_WAITS("it waits for {0:other point}"),
     HALVING_INCOMPLETE("the sweep lacks {0:point}: repeat its steel submit with --key {1}, or stop and resume this job"
             + " to train it to its end"),
+    HALVING_UNDECIDED(
+            "the round stays undecided, because job {0} was stopped or ran out of time: resume that job, or delete it to judge the others without it"),
     HALVING_KEPT("kept in round {0} of {1}: its setting ranked {2} of {3}, and the sweep kept {4}"),
     HALVING_DROPPED("dropped in round {0} of {1}: its setting ranked {2} of {3}, and the sweep kept {4}"),
     FILES_DELETED("the job was deleted with its files"),
     STOP_SAVES("the job saves a checkpoint first"),
+    STOPPED_UNSAVED(
+            "the run stops at its checkpoint of step {0}, because it cannot write. A resume computes the later steps again"),
     TIME_LIMIT("the time limit of {0} is used up: to continue, resume job {1} with a higher --time-limit"),
     STOP_DROPS_UNITS("the job abandons its unfinished units and keeps the finished ones"),
     STOPPED("stopped on request"),
@@ -209,9 +213,9 @@ public enum ReasonCode {
     TEMPLATE_REWRITES_TURNS(
             "the chat template rewrites earlier turns, for example to drop their reasoning. An episode keeps"
                     + " each turn as it was generated, so a server will show the model another context. Check the trained model through steel serve"),
-    REWARD_UNCONFIRMED("the replies of the reward program {0} cannot be confirmed, because it is not seen to finish"
-            + " with each line. If it ever prints a second line for one input, rewards may be wrong until that line"
-            + " arrives and fails the job. To rule that out, let it print a JSON object with the reward and the"
+    REWARD_CHANGED("the reward program has changed"),
+    REWARD_UNCONFIRMED("the reward program {0} is started again for each answer, which is slow, because it is not seen"
+            + " to finish with a line. To keep it running, let it print a JSON object with the reward and the"
             + " steelworks_id of its line. Or run it directly on Linux, and let its main thread read standard input with a blocking"
             + " call"),
     ENVIRONMENT_FULL("the environment {0} is full, and {1:episode} must wait for other clients or workers. A higher"
@@ -223,6 +227,12 @@ public enum ReasonCode {
             + " choose the task with the row's reset. The server drops arguments that its reset does not declare"),
     ALL_CALLS_FAILED("every call to the environment {0} has failed so far. The first error was '{1}'. Read the"
             + " episodes, and check the tools and the model's call format"),
+    SOLUTION_HIDDEN("the model does not see the field {0} of the environment's observations, because it looks like the"
+            + " solution. To show it, set the observation to all,{0}"),
+    TASKS_BEGIN_ALIKE(
+            "all tasks so far began with the same prompt, although their seeds or rows differ. Unless the game"
+                    + " hides its differences, the environment ignores the seed and repeats one task: choose the task with each"
+                    + " row's reset"),
     NON_FINITE("step {0} is not finite ({1})"),
     NON_FINITE_RETRIED("{0}: other workers compute it again"),
     NON_FINITE_SKIPPED("{0} twice with the same result: it is skipped as train.non_finite says"),
@@ -398,6 +408,8 @@ public enum ReasonCode {
     VERIFY_IMPOSSIBLE("no machine of the cluster can verify {0}: {1}"),
     STEPS_VERIFIED("steps {0} to {1} repeat the ledger, computed from step {2}"),
     STEP_DIFFERS("step {0} does not repeat the ledger: {1}"),
+    STEP_OF_UNKNOWN_WORKERS(
+            "the run does not record what computed this step. If the hardware or the software has changed since, resume with --new-chapter"),
     STEP_UNCORRECTED("releases before 0.4.0 computed wrong bf16 gradients for this model on this kind of CPU. If such a"
             + " release computed the step, it cannot be repeated, and no device is at fault"),
     STEPS_DIFFER("steps {0} to {1}, computed from step {2}: {3}"),

@@ -172,7 +172,7 @@ final class ObjectiveKeys {
                 new ScalarTypes.TextOrNull(),
                 builtIn(null),
                 GRPO,
-                "The field of an observation that the model sees; null: the only text field, or else all fields as JSON.");
+                "The fields of an observation that the model sees, such as problem,hint or metadata.question; null: all except metadata and solutions.");
         key(
                 TOTAL,
                 choice(EnvironmentSpec.Total.values(), EnvironmentSpec.Total::key),
@@ -237,8 +237,8 @@ final class ObjectiveKeys {
                     OBSERVATION,
                     observation.isBlank()
                             ? "the field's name is empty"
-                            : "the model never sees metadata, which may contain the solution",
-                    "Name another field of the observation, or remove this key");
+                            : "the model never sees all of metadata, which may contain the solution",
+                    "Name one field, such as metadata.question, or remove this key");
         }
     }
 

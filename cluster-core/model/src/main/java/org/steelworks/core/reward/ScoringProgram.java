@@ -31,8 +31,8 @@ public final class ScoringProgram implements AutoCloseable {
         IMMEDIATE,
         /**
          * A reply counts once the program has finished with the line, so that no other output can be taken for it. The
-         * proof is that the program waits for more input ({@link InputWait}) or has ended. If neither can be seen, the
-         * reply counts all the same, and {@link ScoringProgram#hasUnconfirmedReplies} says so. A reply that echoes the
+         * proof is that the program waits for more input ({@link InputWait}) or has ended. If neither can be seen, its
+         * input is closed after each line, and {@link ScoringProgram#restartsForEachLine} says so. A reply that echoes the
          * id of its line needs no such proof.
          */
         CONFIRMED
@@ -63,7 +63,7 @@ public final class ScoringProgram implements AutoCloseable {
     private static final int SLOWEST_FACTOR = 10;
 
     /**
-     * The total time to spend on replies of a program that is neither seen to wait nor to work. One whose first reply
+     * How long to watch a program that is neither seen to wait nor to work. One whose first reply
      * was confirmed gets a whole timeout instead.
      */
     private static final Duration UNKNOWN_WAIT = Duration.ofSeconds(3);
@@ -108,11 +108,7 @@ public final class ScoringProgram implements AutoCloseable {
     /** Whether the program has ever echoed an id. From then on, a line without one is stray output. */
     private boolean echoesIds;
 
-    private boolean hasUnconfirmedReplies;
-    /** Whether the program has stayed busy for a whole timeout after a reply, so that waiting for it is of no use. */
-    private boolean isAlwaysBusy;
-    /** The time that counts against {@link #UNKNOWN_WAIT}. */
-    private long unknownNs;
+    private boolean restartsForEachLine;
     /** The result of the latest {@link #observe}. */
     private State state;
 
@@ -189,7 +185,7 @@ public final class ScoringProgram implements AutoCloseable {
             CompletableFuture<Void> reading =
                     CompletableFuture.runAsync(() -> readNumbers(output, format, numbers), executor);
             boolean isComplete = poll(reading::isDone, Math.min(FINISH_WAIT.toNanos(), timeoutNs()), heartbeat);
-            if (!numbers.isEmpty() && numbers.size() < ENDLESS_NUMBERS && (isComplete || hasUnconfirmedReplies)) {
+            if (!numbers.isEmpty() && numbers.size() < ENDLESS_NUMBERS && isComplete) {
                 throw strayOutput(numbers.get(0), " at the end of its input");
             }
             kill();
@@ -200,9 +196,9 @@ public final class ScoringProgram implements AutoCloseable {
         }
     }
 
-    /** Whether a reply has counted without proof that the program had finished with its line. */
-    public boolean hasUnconfirmedReplies() {
-        return hasUnconfirmedReplies;
+    /** Whether only the program's end shows that it has finished with a line. */
+    public boolean restartsForEachLine() {
+        return restartsForEachLine;
     }
 
     private IOException killAfter(IOException failure) {
@@ -260,35 +256,58 @@ public final class ScoringProgram implements AutoCloseable {
 
     /** Waits until the program has finished with the latest line, and requires that it printed only its reply. */
     private void confirmReply(Runnable heartbeat) throws IOException {
+        if (restartsForEachLine) {
+            confirmByEnd(heartbeat);
+            return;
+        }
         awaitWork(heartbeat);
-        long limitNs = servesManyLines && !hasUnconfirmedReplies
-                ? timeout.toNanos()
-                : Math.min(UNKNOWN_WAIT.toNanos(), timeout.toNanos());
-        if (state == State.UNKNOWN && unknownNs < limitNs) {
-            long startNs = System.nanoTime();
-            poll(() -> observe() == State.WAITING, limitNs - unknownNs, heartbeat);
-            unknownNs += System.nanoTime() - startNs;
+        if (state == State.UNKNOWN) {
+            long limitNs = servesManyLines ? timeout.toNanos() : Math.min(UNKNOWN_WAIT.toNanos(), timeout.toNanos());
+            poll(() -> observe() == State.WAITING, limitNs, heartbeat);
         }
         String printed = "it printed '" + ChildProcess.truncate(lastReply) + "'";
         if (state == State.INPUT_TAKEN) {
             throw new IOException(printed + ", but a process that it started reads its standard input; give that"
                     + " process another input, such as /dev/null");
         }
-        hasUnconfirmedReplies |= state != State.WAITING;
-        if (!hasEnded()) {
-            servesManyLines |= state == State.WAITING;
+        if (state != State.WAITING) {
+            restartsForEachLine = true;
+            confirmByEnd(heartbeat);
+        } else if (!hasEnded()) {
+            servesManyLines = true;
         } else if (servesManyLines && !readsUntilEof && process.waitFor() != 0) {
             throw new IOException(printed + " and crashed" + exitCode());
         }
     }
 
+    /** Closes the program's input, and requires that it ends without a further reply. It may print a summary. */
+    private void confirmByEnd(Runnable heartbeat) throws IOException {
+        List<ProcessHandle> children = process.handle().descendants().toList();
+        closeInput();
+        try {
+            Condition hasEndedQuietly = () -> {
+                boolean ended = hasEnded();
+                String line = stdout.pendingLine();
+                if (line != null && (isNumber(line) || (!isNumber(lastReply) && lastFormat.accepts(line)))) {
+                    throw strayOutput(line, "");
+                }
+                return ended && line == null;
+            };
+            if (!poll(hasEndedQuietly, timeoutNs(), heartbeat)) {
+                throw new IOException("it is not seen to finish with a line, and does not exit at the end of its input."
+                        + " Let it exit there, or let it echo the steelworks_id of each line");
+            }
+        } finally {
+            children.forEach(ProcessHandle::destroyForcibly);
+        }
+    }
+
     /** Waits while the program is busy after its reply. */
     private void awaitWork(Runnable heartbeat) throws IOException {
-        long limitNs = isAlwaysBusy && !inputWait.readsInMainThread() ? 0 : timeoutNs();
+        long limitNs = timeoutNs();
         long stderrLines = process.stderrLineCount();
         while (!poll(() -> observe() != State.BUSY, limitNs, heartbeat)) {
             if (!inputWait.readsInMainThread()) {
-                isAlwaysBusy = true;
                 return;
             }
             if (process.stderrLineCount() == stderrLines) {
@@ -348,10 +367,7 @@ public final class ScoringProgram implements AutoCloseable {
         return new StrayOutput(
                 "it printed more than one line for one line of input: '" + ChildProcess.truncate(lastReply)
                         + "', and then '" + ChildProcess.truncate(line) + "'" + when
-                        + "; other output belongs on standard error"
-                        + (hasUnconfirmedReplies
-                                ? ". Its replies could not be confirmed, so the latest rewards may be wrong"
-                                : ""),
+                        + "; other output belongs on standard error",
                 null);
     }
 
@@ -364,7 +380,7 @@ public final class ScoringProgram implements AutoCloseable {
         long startNs = System.nanoTime();
         if (process == null) {
             start();
-            if (mode == Mode.CONFIRMED && !readsUntilEof && !echoesIds) {
+            if (mode == Mode.CONFIRMED && !readsUntilEof && !echoesIds && !restartsForEachLine) {
                 poll(
                         () -> inputWait.stateBeforeFirstLine() != State.BUSY || hasEnded() || stdout.hasPending(),
                         timeoutNs(),

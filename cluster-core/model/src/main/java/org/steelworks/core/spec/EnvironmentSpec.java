@@ -5,7 +5,7 @@ package org.steelworks.core.spec;
  *
  * @param url the server's address. It is no part of the recipe's digest, so a resume may change it
  * @param turns the maximum number of the model's turns in an episode
- * @param observation the field of an observation that the model sees, or empty for the default
+ * @param observation the fields of an observation that the model sees, separated by commas, or empty for the default
  * @param reward how the rewards of an episode's actions are combined
  */
 public record EnvironmentSpec(String url, int turns, String observation, Total reward) {

@@ -180,7 +180,7 @@ class FeedbackKeysTest {
             grpo.environment.url=http://host?secret   | has a part after ? or #
             grpo.environment.url=http://host:65536    | has a port outside
             grpo.environment.url=null                 | the run has no environment
-            grpo.environment.observation=metadata     | never sees metadata
+            grpo.environment.observation=metadata     | never sees all of metadata
             grpo.reward.record=false                  | always records
             grpo.reward.name=gsm8k                    | a built-in reward cannot score
             grpo.reward.sees=all                      | gets the whole conversation

@@ -89,10 +89,11 @@ public final class SubmitRule {
                     "the group's name is blank or too long",
                     "Use 1 to " + MAX_NAME_LENGTH + " characters");
         }
-        String owner = submit.owner() == null ? "" : submit.owner().name();
         return table.all().stream()
-                .filter(job ->
-                        submit.group().equals(job.group()) && !job.ownerName().equals(owner))
+                .filter(job -> submit.group().equals(job.group())
+                        && !(submit.owner() == null
+                                ? job.owner() == null
+                                : submit.owner().isSameToken(job.owner())))
                 .findFirst()
                 .map(job -> refuse(
                         Cause.INVALID_ARGUMENT,

@@ -101,6 +101,23 @@ public final class Departures {
         return run.history.writeError().isEmpty() && run.saves.failureReason().isEmpty();
     }
 
+    /** Whether a write has failed since the end was requested, and none has succeeded. */
+    public boolean failsToSaveEnd() {
+        return !run.history.writeError().isEmpty()
+                || !run.stopIntent.saveFailureReason().isEmpty();
+    }
+
+    /** Ends a stopping run at its newest checkpoint. A rollback that is due stays recorded for the next start. */
+    public void stopWithoutSaving() {
+        long step = run.history.lastCheckpointStep();
+        if (run.stopIntent.isFailing()) {
+            fail(run.stopIntent.failure());
+        } else {
+            close(Type.ENDED, step, ReasonCode.STOPPED_UNSAVED.of(step).and(run.machine.blockedReason()));
+            run.port.ended(step, false);
+        }
+    }
+
     void resumeIfEndingFor(ReasonCode cause, long nowNs) {
         if (run.stopIntent.reason().is(cause) && run.phase() != Phase.ENDED) {
             run.stopIntent.resume();

@@ -83,6 +83,8 @@ final class SweepsKeepTheSamePoints implements Invariant {
             point.failed |= !point.out;
             point.out = true;
         } else if (event instanceof JobEvent.StopAsked || event instanceof JobEvent.Stopped) {
+            point.out |= points.size() < world.job(event.job()).point.points();
+        } else if (event instanceof JobEvent.Deleted) {
             point.out = true;
         } else if (event instanceof JobEvent.Succeeded) {
             require(

@@ -1,6 +1,7 @@
 package org.steelworks.data.finetune.example;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.steelworks.data.finetune.example.ChatEncoder.Encoded;
 import org.steelworks.data.finetune.row.ExampleReader;
@@ -42,7 +43,7 @@ final class ChatMlEncoder implements ChatEncoder {
     public Encoded encodeConversation(
             ParsedConversation dialog, List<Boolean> lossFlags, boolean singleSample, int maxTokens) {
         List<EncodedTurn> turns = new ArrayList<>();
-        TokenList source = new TokenList();
+        List<int[]> source = new ArrayList<>();
         boolean seenQuestion = false;
         for (ChatMessage message : withSystem(dialog)) {
             seenQuestion |= ExampleReader.isQuestion(message);
@@ -50,17 +51,14 @@ final class ChatMlEncoder implements ChatEncoder {
                 appendMessage(source, message);
                 continue;
             }
-            int[] prompt = source.add(startIds).add(assistantHeader).drain();
-            TokenList target = source.add(textEncoder.encode(message.text())).add(endIds);
-            if (trainOnNewline) {
-                target.add(newlineIds);
-            }
-            turns.add(new EncodedTurn(prompt, target.drain(), lossFlags.get(turns.size())));
-            if (!trainOnNewline) {
-                source.add(newlineIds);
-            }
+            Collections.addAll(source, startIds, assistantHeader);
+            int[] prompt = EncodedTurn.join(source);
+            source.clear();
+            List<int[]> target = new ArrayList<>(List.of(textEncoder.encode(message.text()), endIds));
+            (trainOnNewline ? target : source).add(newlineIds);
+            turns.add(new EncodedTurn(prompt, EncodedTurn.join(target), lossFlags.get(turns.size())));
         }
-        int[] trailingIds = source.drain();
+        int[] trailingIds = EncodedTurn.join(source);
         if (trailingIds.length > 0) {
             turns.add(new EncodedTurn(trailingIds, new int[0]));
         }
@@ -73,15 +71,15 @@ final class ChatMlEncoder implements ChatEncoder {
 
     @Override
     public Encoded encodePrompt(ParsedConversation dialog) {
-        TokenList ids = new TokenList();
+        List<int[]> ids = new ArrayList<>();
         withSystem(dialog).forEach(message -> appendMessage(ids, message));
-        return toEncoded(
-                List.of(new EncodedTurn(ids.add(startIds).add(assistantHeader).drain(), new int[0])));
+        Collections.addAll(ids, startIds, assistantHeader);
+        return toEncoded(List.of(new EncodedTurn(EncodedTurn.join(ids), new int[0])));
     }
 
-    private void appendMessage(TokenList ids, ChatMessage message) {
-        ids.add(startIds).add(textEncoder.encode(message.role() + "\n" + message.text()));
-        ids.add(endIds).add(newlineIds);
+    private void appendMessage(List<int[]> ids, ChatMessage message) {
+        Collections.addAll(
+                ids, startIds, textEncoder.encode(message.role() + "\n" + message.text()), endIds, newlineIds);
     }
 
     private List<ChatMessage> withSystem(ParsedConversation dialog) {

@@ -1,6 +1,8 @@
 package org.steelworks.data.finetune.example;
 
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * One turn of a conversation as token IDs: the prompt, followed by the answer.
@@ -15,9 +17,13 @@ record EncodedTurn(int[] promptIds, int[] targetIds, boolean includedInLoss) {
 
     /** Concatenates the token IDs of all turns. */
     static int[] concatenate(List<EncodedTurn> turns) {
-        TokenList ids = new TokenList();
-        turns.forEach(turn -> ids.add(turn.promptIds()).add(turn.targetIds()));
-        return ids.drain();
+        return join(turns.stream()
+                .flatMap(turn -> Stream.of(turn.promptIds(), turn.targetIds()))
+                .toList());
+    }
+
+    static int[] join(List<int[]> parts) {
+        return parts.stream().flatMapToInt(IntStream::of).toArray();
     }
 
     static int length(List<EncodedTurn> turns) {

@@ -388,12 +388,9 @@ final class ExampleEncoder {
         while (turns.get(last).targetIds().length == 0) {
             last--;
         }
-        TokenList source = new TokenList();
-        for (EncodedTurn turn : turns.subList(0, last)) {
-            source.add(turn.promptIds()).add(turn.targetIds());
-        }
-        return new EncodedTurn(
-                source.add(turns.get(last).promptIds()).drain(), turns.get(last).targetIds());
+        EncodedTurn answer = turns.get(last);
+        int[] earlier = EncodedTurn.concatenate(turns.subList(0, last));
+        return new EncodedTurn(EncodedTurn.join(List.of(earlier, answer.promptIds())), answer.targetIds());
     }
 
     private static int[] withLossMask(EncodedTurn turn) {
@@ -434,12 +431,22 @@ final class ExampleEncoder {
         if (tokens.length > maxTokens) {
             return row.skipped(RowOutcome.SkipReason.LONG_PROMPT, tokens.length);
         }
-        return fields.toString().getBytes(StandardCharsets.UTF_8).length > MAX_ROW_BYTES
-                ? row.skipped(RowOutcome.SkipReason.LONG_ROW, tokens.length)
-                : row.used(
-                        List.of(List.of(tokens)),
-                        json,
-                        tokens.length,
-                        isEpisode ? List.of(RowOutcome.Note.EPISODE) : List.of());
+        int bytes = fields.toString().getBytes(StandardCharsets.UTF_8).length;
+        if (bytes > MAX_ROW_BYTES) {
+            return new RowOutcome.Invalid(
+                    row.line().number(),
+                    "row longer than " + MAX_ROW_BYTES + " bytes",
+                    "",
+                    "its fields have " + bytes + " bytes, but at most " + MAX_ROW_BYTES
+                            + " reach the reward. Keep large"
+                            + " data, such as tests, in files that the reward program or the environment reads by an id",
+                    "",
+                    RecordParser.excerpt(row.line()));
+        }
+        return row.used(
+                List.of(List.of(tokens)),
+                json,
+                tokens.length,
+                isEpisode ? List.of(RowOutcome.Note.EPISODE) : List.of());
     }
 }

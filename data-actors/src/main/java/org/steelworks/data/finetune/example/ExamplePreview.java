@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.spec.ExamplesSpec;
-import org.steelworks.data.finetune.row.ValidationOverlap;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Previews a run's examples as the model will see them, without writing any files. */
@@ -42,14 +42,15 @@ public final class ExamplePreview {
         ExampleStream stream =
                 ExampleStream.encoding(request, tokenizer, Runtime.getRuntime().availableProcessors());
         List<ExampleFiles> validation = ExampleFiles.validation(spec);
-        ValidationOverlap overlap = new ValidationOverlap(!validation.isEmpty());
+        ValidationOverlap overlap = new ValidationOverlap(spec);
         for (ExampleFiles source : ExampleFiles.train(spec)) {
-            read(stream, source, spec.validationShare(), overlap, viewer);
+            read(stream, source, spec.validationShare(), overlap::ofTraining, viewer);
         }
         for (ExampleFiles source : validation) {
-            read(stream, source, 1, overlap, viewer);
+            read(stream, source, 1, overlap.ofValidation(source.source()), viewer);
         }
-        overlap.warning().ifPresent(tally::warn);
+        overlap.warnings().forEach(tally::warn);
+        fatalError = fatalError.isEmpty() ? overlap.rejectionReason() : fatalError;
         return tally.counts();
     }
 
@@ -57,13 +58,12 @@ public final class ExamplePreview {
             ExampleStream stream,
             ExampleFiles files,
             double validationFraction,
-            ValidationOverlap overlap,
+            UnaryOperator<RowOutcome> screen,
             Viewer viewer)
             throws IOException {
-        stream.forEach(files, tally, (file, outcome) -> {
+        stream.forEach(files, screen, tally, RowsProgress.NONE, (file, outcome) -> {
             if (outcome instanceof RowOutcome.Used example) {
                 boolean isTrain = !QuestionHash.isHeldOut(example.questionHash(), validationFraction);
-                example.addTo(overlap, isTrain);
                 for (List<int[]> rows : example.samples()) {
                     viewer.example(new Sample(isTrain, file.path(), example.line(), rows, example.rewardInputs()));
                 }

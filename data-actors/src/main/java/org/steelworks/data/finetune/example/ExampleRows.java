@@ -5,12 +5,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.steelworks.core.example.PairSample;
 import org.steelworks.core.example.RowScorer;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ExamplesSpec;
-import org.steelworks.data.finetune.row.ValidationOverlap;
 import org.steelworks.data.read.input.RowFile;
 import org.steelworks.data.shard.ProvenanceFile;
 import org.steelworks.text.tokens.Tokenizer;
@@ -147,13 +146,13 @@ public final class ExampleRows {
         ExampleStream stream = ExampleStream.encoding(request, tokenizer, threads);
         List<ExampleFiles> trainFiles = ExampleFiles.train(spec);
         List<ExampleFiles> validationFiles = ExampleFiles.validation(spec);
-        ValidationOverlap overlap = new ValidationOverlap(!validationFiles.isEmpty());
+        ValidationOverlap overlap = new ValidationOverlap(spec);
         try (InvalidRowsFile rejects = new InvalidRowsFile(out)) {
             for (int i = 0; i < spec.train().size(); i++) {
                 ExamplesSpec.Source source = spec.train().get(i);
                 RowSink train = concatenateSources && i > 0 ? parts.get(0).sink() : sink(source, Role.TRAIN, i);
                 HeldOut heldOut = spec.validationShare() > 0 ? heldOut(source, i) : null;
-                read(stream, trainFiles.get(i), rejects, train, heldOut, example -> example.addTo(overlap, true));
+                read(stream, trainFiles.get(i), rejects, train, heldOut, overlap::ofTraining);
             }
             for (int i = 0; i < validationFiles.size(); i++) {
                 read(
@@ -162,9 +161,9 @@ public final class ExampleRows {
                         rejects,
                         null,
                         heldOut(validationFiles.get(i).source(), i),
-                        example -> example.addTo(overlap, false));
+                        overlap.ofValidation(validationFiles.get(i).source()));
             }
-            overlap.warning().ifPresent(tally::warn);
+            overlap.warnings().forEach(tally::warn);
             Role validation = chooseValidation();
             ExampleCounts counts = tally.counts();
             String unknownColumnError = DatasetRejectionRule.unknownColumnError(spec.fields(), counts.input());
@@ -175,6 +174,9 @@ public final class ExampleRows {
             if (!problem.isEmpty()) {
                 throw new IOException(problem + ". All are in " + rejects.file() + "; repair them"
                         + (counts.used() == 0 ? "" : ", or raise data.max_bad"));
+            }
+            if (!overlap.rejectionReason().isEmpty()) {
+                throw new IOException(overlap.rejectionReason());
             }
             checkSplitsNotEmpty(counts, rejects.firstError());
             return new RowsReport(sampleLength(), publish(Role.TRAIN), publish(validation), counts);
@@ -237,13 +239,12 @@ public final class ExampleRows {
             InvalidRowsFile rejects,
             RowSink train,
             HeldOut heldOut,
-            Consumer<RowOutcome.Used> onExample)
+            UnaryOperator<RowOutcome> screen)
             throws IOException {
         double validationFraction = request.examples().validationShare();
         AtomicBoolean filledMainSet = new AtomicBoolean();
-        stream.forEach(files, tally, progress, (file, outcome) -> {
+        stream.forEach(files, screen, tally, progress, (file, outcome) -> {
             if (outcome instanceof RowOutcome.Used example) {
-                onExample.accept(example);
                 boolean isTrain = train != null && !QuestionHash.isHeldOut(example.questionHash(), validationFraction);
                 filledMainSet.compareAndSet(false, isTrain || train == null);
                 RowSink sink = isTrain ? train : example.isBarePrompt() ? heldOut.barePrompts() : heldOut.answers();

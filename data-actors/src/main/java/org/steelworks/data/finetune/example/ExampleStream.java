@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.steelworks.core.io.OrderedTasks;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ExamplesSpec.LossScope;
@@ -50,12 +51,16 @@ final class ExampleStream {
         return stream;
     }
 
-    /** @param tally counts each row before {@code consumer} receives it, and gets the notes about what is skipped */
-    void forEach(ExampleFiles files, ExampleTally tally, OutcomeConsumer consumer) throws IOException {
-        forEach(files, tally, RowsProgress.NONE, consumer);
-    }
-
-    void forEach(ExampleFiles files, ExampleTally tally, RowsProgress progress, OutcomeConsumer consumer)
+    /**
+     * @param screen sees each outcome first, in input order, and may replace it
+     * @param tally counts each row before {@code consumer} receives it, and gets the notes about what is skipped
+     */
+    void forEach(
+            ExampleFiles files,
+            UnaryOperator<RowOutcome> screen,
+            ExampleTally tally,
+            RowsProgress progress,
+            OutcomeConsumer consumer)
             throws IOException {
         Function<RawLine, RowOutcome> encoder =
                 encoderFactory.apply(files.source().learn());
@@ -69,7 +74,7 @@ final class ExampleStream {
                 Batcher batcher = new Batcher(
                         encoder,
                         tasks,
-                        outcomes -> outcomes.forEach(outcome -> {
+                        outcomes -> outcomes.stream().map(screen).forEach(outcome -> {
                             try {
                                 tally.add(name, file, outcome);
                                 consumer.accept(file, outcome);

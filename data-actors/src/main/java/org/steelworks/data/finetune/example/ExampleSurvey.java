@@ -7,10 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.finetune.row.InputReport;
-import org.steelworks.data.finetune.row.ValidationOverlap;
 import org.steelworks.data.read.record.RawLine;
 
 /**
@@ -46,20 +46,15 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
             List<ExampleFiles> sources = new ArrayList<>(ExampleFiles.train(spec));
             int trainSources = sources.size();
             sources.addAll(ExampleFiles.validation(spec));
-            ValidationOverlap overlap = new ValidationOverlap(sources.size() > trainSources);
+            ValidationOverlap overlap = new ValidationOverlap(spec);
             for (int i = 0; i < sources.size(); i++) {
-                boolean isTrain = i < trainSources;
-                Consumer<RowOutcome.Used> onExample = example -> example.addTo(overlap, isTrain);
+                UnaryOperator<RowOutcome> screen = i < trainSources
+                        ? overlap::ofTraining
+                        : overlap.ofValidation(sources.get(i).source());
                 complete &= read(
-                        stream,
-                        sources.get(i),
-                        tally,
-                        timeBudget.dividedBy(sources.size()),
-                        problem,
-                        onOpen,
-                        onExample);
+                        stream, sources.get(i), tally, timeBudget.dividedBy(sources.size()), problem, onOpen, screen);
             }
-            overlap.warning().ifPresent(tally::warn);
+            overlap.warnings().forEach(tally::warn);
         } catch (IOException e) {
             return new ExampleSurvey(tally.counts().input(), tally.counts().rows(), false, 0, e.getMessage());
         }
@@ -75,7 +70,7 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
             Duration timeBudget,
             StringBuilder problem,
             Consumer<Path> onOpen,
-            Consumer<RowOutcome.Used> onExample)
+            UnaryOperator<RowOutcome> screen)
             throws IOException {
         long deadlineNs = System.nanoTime() + timeBudget.toNanos();
         AtomicLong rows = new AtomicLong();
@@ -83,16 +78,19 @@ public record ExampleSurvey(InputReport input, long rows, boolean complete, long
             files.notes().forEach(tally::note);
             for (Path path : files.paths()) {
                 onOpen.accept(path);
-                stream.forEach(new ExampleFiles(files.source(), List.of(path), List.of()), tally, (file, outcome) -> {
-                    if (outcome instanceof RowOutcome.Used example) {
-                        onExample.accept(example);
-                    } else if (outcome instanceof RowOutcome.Invalid row && problem.isEmpty()) {
-                        problem.append(InvalidRowsFile.describe(file, row));
-                    }
-                    if (rows.incrementAndGet() >= MIN_ROWS && System.nanoTime() - deadlineNs > 0) {
-                        throw new DeadlineExceeded();
-                    }
-                });
+                stream.forEach(
+                        new ExampleFiles(files.source(), List.of(path), List.of()),
+                        screen,
+                        tally,
+                        RowsProgress.NONE,
+                        (file, outcome) -> {
+                            if (outcome instanceof RowOutcome.Invalid row && problem.isEmpty()) {
+                                problem.append(InvalidRowsFile.describe(file, row));
+                            }
+                            if (rows.incrementAndGet() >= MIN_ROWS && System.nanoTime() - deadlineNs > 0) {
+                                throw new DeadlineExceeded();
+                            }
+                        });
             }
             return true;
         } catch (DeadlineExceeded e) {

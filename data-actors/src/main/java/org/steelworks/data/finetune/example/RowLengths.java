@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.text.tokens.Tokenizer;
@@ -82,7 +83,7 @@ public final class RowLengths {
         ExampleTally tally = new ExampleTally();
         double scale = 1;
         try {
-            stream.forEach(files, tally, (file, outcome) -> {
+            stream.forEach(files, UnaryOperator.identity(), tally, RowsProgress.NONE, (file, outcome) -> {
                 if (outcome instanceof RowOutcome.Used example) {
                     if (train.size() + heldOut.size() >= maxExamples) {
                         throw new SampleLimitReached();

@@ -6,7 +6,6 @@ import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.ExampleFormat;
 import org.steelworks.data.finetune.row.FieldUse;
 import org.steelworks.data.finetune.row.RowValue;
-import org.steelworks.data.finetune.row.ValidationOverlap;
 import org.steelworks.text.chat.InvalidConversation;
 
 /** The result of processing one input row. */
@@ -43,13 +42,6 @@ sealed interface RowOutcome {
             List<FieldUse> fieldUses,
             String chatMarker)
             implements RowOutcome {
-        /** A row that varies with the seed repeats no other. */
-        void addTo(ValidationOverlap overlap, boolean isTrain) {
-            if (!variesWithSeed) {
-                overlap.add(questionHash, isTrain);
-            }
-        }
-
         boolean isBarePrompt() {
             return notes.contains(Note.BARE_PROMPT);
         }
@@ -108,7 +100,7 @@ sealed interface RowOutcome {
         EQUAL_ANSWERS("chosen and rejected are equal"),
         LONG_PROMPT("prompt longer than grpo.prompt_tokens"),
         NO_ROOM("prompt leaves no room for an answer in data.sequence_length"),
-        LONG_ROW("row longer than " + ExampleEncoder.MAX_ROW_BYTES + " bytes");
+        ALSO_TRAINED("validation row whose question is also trained on");
 
         private final String description;
 

@@ -12,6 +12,7 @@ import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.text.chat.ChatMlRule;
 import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.chat.ModelTemplate;
+import org.steelworks.text.chat.template.JinjaTemplate;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.InvalidTokenizer;
@@ -83,8 +84,8 @@ public final class TemplateRule {
                         + " names no end token, which data.template plain needs to end an answer; set eos_token in its"
                         + " tokenizer_config.json"));
         String tokens = PLAIN_TOKENS.formatted(
-                escaped(tokenizer.decode(tokenizer.promptPrefix(), false)),
-                escaped(tokenizer.decode(new int[] {eosTokenId}, false)));
+                JinjaTemplate.escaped(tokenizer.decode(tokenizer.promptPrefix(), false)),
+                JinjaTemplate.escaped(tokenizer.decode(new int[] {eosTokenId}, false)));
         return new ChatTemplateText("data.template plain", tokens + PLAIN, Map.of());
     }
 
@@ -114,7 +115,7 @@ public final class TemplateRule {
         StringBuilder text = new StringBuilder();
         new TreeMap<>(template.tokens()).forEach((variable, token) -> {
             if (template.text().contains(variable)) {
-                text.append("{%%- set %s = '%s' %%}\n".formatted(variable, escaped(token)));
+                text.append("{%%- set %s = '%s' %%}\n".formatted(variable, JinjaTemplate.escaped(token)));
             }
         });
         return text + template.text();
@@ -124,16 +125,8 @@ public final class TemplateRule {
 
         return new ChatTemplateText(
                 template.where() + " with data.system",
-                DEFAULT_SYSTEM.formatted(escaped(system)) + template.text(),
+                DEFAULT_SYSTEM.formatted(JinjaTemplate.escaped(system)) + template.text(),
                 template.tokens());
-    }
-
-    /** Escapes text for a single-quoted Jinja string. */
-    private static String escaped(String text) {
-        return text.replace("\\", "\\\\")
-                .replace("'", "\\'")
-                .replace("\n", "\\n")
-                .replace("\r", "\\r");
     }
 
     /** Whether this is the template of {@code data.template: qwen}, which gets reasoning as part of an answer's text. */

@@ -161,6 +161,13 @@ public record InputReport(
                         .toList())));
     }
 
+    /** Whether a row has tool definitions, calls or results. */
+    public boolean hasTools() {
+        return Stream.of(Use.TOOLS, Use.TOOL_PROMPT, Use.CALL, Use.RESULT)
+                .anyMatch(use ->
+                        fields.stream().anyMatch(field -> use.description().equals(field.use())));
+    }
+
     private static boolean isUnreadCall(Field field) {
         return Use.UNREAD_CALL.description().equals(field.use());
     }

@@ -25,6 +25,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
             Stream.concat(Turns.CONTENT_FIELDS.stream(), Stream.of("parts")).toList();
     private static final List<String> REASONING_KEYS = List.of("reasoning_content", "thinking", "reasoning");
     private static final List<String> TOOL_CALL_KEYS = List.of("tool_calls", "function_call", "function_calls");
+    private static final String RESPONSES_KEY = "tool_responses";
     static final List<String> ARGUMENT_KEYS = List.of("arguments", "parameters", "input", "args");
     /** Roles whose message content is a tool call. */
     private static final List<String> TOOL_CALL_ROLES = List.of("function_call", "tool_call");
@@ -69,6 +70,7 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
                 && ROLES.contains(Turns.role(role.scalar()))
                 && (item.field(CONTENT_KEYS) != null
                         || item.field(TOOL_CALL_KEYS) != null
+                        || item.field(RESPONSES_KEY) != null
                         || item.field(REASONING_KEYS) != null);
     }
 
@@ -101,6 +103,10 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         Turn turn = new Turn(roleName, content == null ? item.location() + ".content" : content.location());
         List<Turn> turns = new ArrayList<>();
         RowValue calls = item.field(TOOL_CALL_KEYS);
+        RowValue responses = item.field(RESPONSES_KEY);
+        if (responses != null && !responses.isEmpty() && !responses.parsed().isEmpty()) {
+            return readWithResponses(item, role, turn, responses.parsed());
+        }
         if (content != null && !content.isEmpty()) {
             if (calls == null && TOOL_CALL_ROLES.contains(NormalizedKeys.normalize(role.scalar()))) {
                 calls = content;
@@ -122,6 +128,44 @@ record MessageReader(boolean readsReasoning, boolean readsLossFlags) {
         }
         turns.get(0).trackMetadata(role, Use.ROLE);
         applyLossFlags(item, turn);
+        return turns;
+    }
+
+    /** Gemma's form has the calls, their results and the text that follows them in one message. */
+    private List<Turn> readWithResponses(RowValue item, RowValue role, Turn textTurn, RowValue responses) {
+        List<Turn> turns = new ArrayList<>();
+        RowValue calls = item.field(TOOL_CALL_KEYS);
+        if (calls != null && !calls.isEmpty() && !calls.parsed().isEmpty()) {
+            turns.add(new Turn(Turn.ASSISTANT, calls.location()));
+            calls(calls.parsed(), turns.getFirst());
+            applyLossFlags(item, turns.getFirst());
+        }
+        for (RowValue response : responses.node().isArray() ? responses.children() : List.of(responses)) {
+            RowValue value = response.field("response");
+            if (value == null) {
+                throw new InvalidConversation(
+                        InvalidConversation.Cause.NOT_TEXT,
+                        response.location(),
+                        "is not a tool's response",
+                        "{\"name\": …, \"response\": …}, or a list of them");
+            }
+            Turn result = new Turn(Turn.TOOL, value.location());
+            result.readToolResultIds(response);
+            result.respond(value);
+            turns.add(result);
+        }
+        RowValue content = item.field(CONTENT_KEYS);
+        if (content != null && !content.isEmpty()) {
+            turns.add(text(content, textTurn));
+            applyLossFlags(item, textTurn);
+        }
+        if (readsReasoning) {
+            turns.stream()
+                    .filter(turn -> turn.hasRole(Turn.ASSISTANT))
+                    .findFirst()
+                    .ifPresent(first -> first.addReasoning(item.field(REASONING_KEYS)));
+        }
+        turns.getFirst().trackMetadata(role, Use.ROLE);
         return turns;
     }
 

@@ -1,5 +1,7 @@
 package org.steelworks.data.finetune.row;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,6 +37,7 @@ final class Turn {
     private boolean includedInLoss = true;
     private String callId = "";
     private String toolName = "";
+    private JsonNode response = MissingNode.getInstance();
 
     /** The text before calls or definitions were taken out of it, or null if none were. */
     private String writtenContent;
@@ -160,6 +163,14 @@ final class Turn {
         toolName = readIdentifier(message.field("name"), Use.TOOL_NAME);
     }
 
+    /** Takes the value of an element of {@code tool_responses} as this result. */
+    void respond(RowValue value) {
+        response = value.node();
+        content.append(requireEncodable(response.isTextual() ? response.textValue() : response.toString(), value));
+        // A template may write the value in its own notation, so no text is expected.
+        sources.add(new Source(value, Use.RESULT, null));
+    }
+
     /** Tracks a metadata field of the message, such as its role. Ignores null. */
     void trackMetadata(RowValue value, Use use) {
         if (value != null) {
@@ -198,7 +209,7 @@ final class Turn {
     }
 
     ChatMessage message() {
-        return new ChatMessage(role, content(), calls, reasoning.toString(), callId, toolName);
+        return new ChatMessage(role, content(), calls, reasoning.toString(), callId, toolName, response);
     }
 
     /**

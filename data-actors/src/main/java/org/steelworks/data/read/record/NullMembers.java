@@ -12,6 +12,7 @@ public final class NullMembers {
     private static final Set<String> TOOL_FIELDS = Set.of(
             "tool_calls",
             "tool_call",
+            "tool_responses",
             "function_call",
             "tools",
             "functions",

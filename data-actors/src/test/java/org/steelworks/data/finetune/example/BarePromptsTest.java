@@ -108,10 +108,11 @@ class BarePromptsTest {
 
     @Test
     void shouldValidateOnAnswersIfThereAreAny() throws IOException {
+        String trained = "{\"prompt\": \"When?\"}";
         requests.validation.add(RowsRequestBuilder.writeFile(folder, "a.jsonl", PROMPT, PROMPT));
-        RowsReport prompts = write(PROMPT);
+        RowsReport prompts = write(trained);
         requests.validation.add(RowsRequestBuilder.writeFile(folder, "b.jsonl", PROMPT, ANSWERED));
-        RowsReport mixed = write(PROMPT);
+        RowsReport mixed = write(trained);
 
         assertThat(prompts.validation()).singleElement().matches(set -> set.examples() == 2 && set.learnt() == 0);
         assertThat(prompts.examples().input().lines()).anyMatch(line -> line.contains("it is the divergence"));

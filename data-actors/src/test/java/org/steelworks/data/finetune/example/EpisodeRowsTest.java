@@ -153,12 +153,12 @@ class EpisodeRowsTest {
     }
 
     @Test
-    void shouldWarnOfAnOverlapOnlyIfTheSeedIsFixed() throws IOException {
+    void shouldLeaveOutAnOverlapOnlyIfTheSeedIsFixed() throws IOException {
         Path file = file("rows.jsonl", "{}", "{'reset': {'seed': 1, 'level': 2}}", "{'reset': {'seed': 2}}");
         requests.validation.add(
                 file("held-out.jsonl", "{}", "{'reset': {'level': 2, 'seed': 1}}", "{'reset': {'seed': 3}}"));
 
-        assertThat(write(file).examples().input().lines()).anyMatch(line -> line.contains("1 of 2 validation rows"));
+        assertThat(write(file).examples().input().lines()).anyMatch(line -> line.contains("1 of 3 validation rows"));
     }
 
     private ExampleSplit split(Path file, Path... validation) throws IOException {

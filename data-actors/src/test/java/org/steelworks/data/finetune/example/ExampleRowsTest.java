@@ -188,6 +188,18 @@ class ExampleRowsTest {
     }
 
     @Test
+    void shouldRefuseTasksThatAreTooLargeForTheReward() throws IOException {
+        requests.kind = RunKind.GRPO;
+        Path file = RowsRequestBuilder.writeFile(
+                folder,
+                "prompts.jsonl",
+                "{\"prompt\": \"One?\", \"answer\": \"1\"}",
+                "{\"prompt\": \"Two?\", \"answer\": \"2\", \"tests\": \"" + "a".repeat(1 << 14) + "\"}");
+
+        assertThatThrownBy(() -> write(file)).hasMessageContainingAll("at most 16384", "by an id", "data.max_bad");
+    }
+
+    @Test
     void shouldDropOverlongPromptsAndKeepRowFieldsForTheReward() throws IOException {
         requests.kind = RunKind.GRPO;
         requests.maxLength = 40;
@@ -195,14 +207,11 @@ class ExampleRowsTest {
                 folder,
                 "prompts.jsonl",
                 "{\"prompt\": \"One?\", \"answer\": \"1\", \"level\": 3}",
-                "{\"prompt\": \"" + "long ".repeat(90) + "\", \"answer\": \"1\"}",
-                "{\"prompt\": \"One?\", \"answer\": \"1\", \"notes\": \"" + "a".repeat(1 << 14) + "\"}");
+                "{\"prompt\": \"" + "long ".repeat(90) + "\", \"answer\": \"1\"}");
 
         RowsReport report = write(file);
 
-        assertThat(report.examples().leftOut())
-                .containsEntry("prompt longer than grpo.prompt_tokens", 1L)
-                .containsEntry("row longer than 16384 bytes", 1L);
+        assertThat(report.examples().leftOut()).containsEntry("prompt longer than grpo.prompt_tokens", 1L);
         List<int[]> samples = rows("train-1", report.sampleLength());
         assertThat(samples).hasSize(1);
         assertThat(PromptSample.row(samples.get(0))).isEqualTo("{\"prompt\":\"One?\",\"answer\":\"1\",\"level\":3}");

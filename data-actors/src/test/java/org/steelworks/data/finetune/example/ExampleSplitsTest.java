@@ -65,14 +65,12 @@ class ExampleSplitsTest {
     }
 
     @Test
-    void shouldWarnAboutValidationRowsThatAreTrainedOn() throws IOException {
+    void shouldRefuseAValidationSplitThatIsTrainedOn() {
         requests.validation.addAll(List.of(SAVED_DATASET.resolve("train"), SAVED_DATASET.resolve("test")));
 
-        RowsReport report = ExampleRows.write(
-                requests.build(SAVED_DATASET), DataSpec.Order.PERMUTED, folder, null, RowsProgress.NONE);
-
-        assertThat(report.examples().input().lines())
-                .anyMatch(line -> line.startsWith("warning: 2 of 4 validation rows"));
+        assertThatThrownBy(() -> ExampleRows.write(
+                        requests.build(SAVED_DATASET), DataSpec.Order.PERMUTED, folder, null, RowsProgress.NONE))
+                .hasMessageContainingAll("train: no example is left", "question is also trained on");
     }
 
     @ParameterizedTest

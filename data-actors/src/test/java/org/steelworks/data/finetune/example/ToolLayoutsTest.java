@@ -87,6 +87,32 @@ class ToolLayoutsTest {
     }
 
     @Test
+    void shouldReadGemmasResponsesBetweenTheCallAndTheAnswer() throws IOException {
+        Map<String, Object> calling = Map.of(
+                "role", "assistant",
+                "tool_calls", List.of(Map.of("function", Map.of("name", "bake", "arguments", Map.of("n", 1)))),
+                "tool_responses", List.of(Map.of("name", "bake", "response", Map.of("heat", 180))));
+        Map<String, Object> answering = new HashMap<>(calling);
+        answering.put("content", "Hot.");
+        Map<String, Object> inOne = withTools(QUESTION, answering);
+        Map<String, Object> inTwo = withTools(QUESTION, calling, message("assistant", "Hot."));
+
+        assertThat(read(inOne, inTwo))
+                .hasSize(2)
+                .containsOnly(PROMPT + "[" + CALL + "|]<tool>{\"heat\":180}|<assistant>[Hot.|]");
+        assertThat(report()).contains("messages[].tool_responses[].response as tool result (2 rows)");
+
+        samples.clear();
+        requests.useTemplate(
+                folder,
+                TEMPLATE.replace(
+                        "</call>{% endfor %}<|im_end|>\n",
+                        "</call>{% endfor %}<|im_end|>\n{% for r in m.tool_responses or [] %}"
+                                + "<|im_start|>{{ r.name }}\n{{ r.response.heat }}<|im_end|>\n{% endfor %}"));
+        assertThat(read(inOne)).containsExactly(PROMPT + "[" + CALL + "|]<bake>180|<assistant>[Hot.|]");
+    }
+
+    @Test
     void shouldKeepTagsInsideArgumentsAndReasoning() throws IOException {
         String thought = "<think>\n" + TAGGED + "\n</think>";
         String answer =

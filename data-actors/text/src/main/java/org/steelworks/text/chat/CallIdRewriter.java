@@ -94,7 +94,8 @@ final class CallIdRewriter {
                 name = call.name();
             }
         }
-        return new ChatMessage(message.role(), message.content(), calls, message.reasoning(), id, name);
+        return new ChatMessage(
+                message.role(), message.content(), calls, message.reasoning(), id, name, message.response());
     }
 
     private ToolCall call(ToolCall original) {

@@ -1,5 +1,7 @@
 package org.steelworks.text.chat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.stream.Stream;
@@ -13,10 +15,18 @@ import java.util.stream.Stream;
  * @param reasoning the template's {@code reasoning_content}, or empty
  * @param callId the ID of the call that a tool result answers, or empty
  * @param name the function that produced a tool result, or empty
+ * @param response a tool result as the value of Gemma's {@code tool_responses}, or a missing node. Templates that do not
+ *     read that field get the content
  */
 @RecordBuilder
 public record ChatMessage(
-        String role, String content, List<ToolCall> calls, String reasoning, String callId, String name)
+        String role,
+        String content,
+        List<ToolCall> calls,
+        String reasoning,
+        String callId,
+        String name,
+        JsonNode response)
         implements ChatMessageBuilder.With {
 
     public ChatMessage {
@@ -25,6 +35,11 @@ public record ChatMessage(
                     "a message's role is one word such as system, user or assistant, got '" + role + "'");
         }
         calls = List.copyOf(calls);
+    }
+
+    public ChatMessage(
+            String role, String content, List<ToolCall> calls, String reasoning, String callId, String name) {
+        this(role, content, calls, reasoning, callId, name, MissingNode.getInstance());
     }
 
     /** A turn with text and calls. */

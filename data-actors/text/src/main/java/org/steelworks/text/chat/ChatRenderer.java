@@ -95,6 +95,11 @@ public final class ChatRenderer {
                 new ChatRequest(chatMl.get().withSystem(request.messages(), request.tools()), null, request.options()));
     }
 
+    /** The Jinja text that must precede the template, so that other programs render tools as this renderer does. */
+    public String toolPrelude() {
+        return ToolPrelude.of(toolSupport, template.layout(), chatMl);
+    }
+
     /** Renders the generation prompt for a request. */
     public MarkedText prompt(ChatRequest request, LocalDateTime now) {
         return template.render(adapt(request), true, now);

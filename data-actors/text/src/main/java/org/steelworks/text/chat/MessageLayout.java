@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.steelworks.text.chat.template.JinjaTemplate;
 import org.steelworks.text.chat.template.value.MarkedText;
 
 /**
@@ -18,6 +19,9 @@ public record MessageLayout(Tools tools, Calls calls, String resultRole, Thought
     /** The variables and fields that transformers documents. */
     public static final MessageLayout STANDARD =
             new MessageLayout(Tools.VARIABLE, Calls.TOOL_CALLS, "tool", Thoughts.REASONING_CONTENT);
+
+    /** The field in which Gemma's templates take the results of a message's calls as values. */
+    private static final String RESPONSES = "tool_responses";
 
     /** The place of the tool definitions. */
     public enum Tools {
@@ -72,10 +76,21 @@ public record MessageLayout(Tools tools, Calls calls, String resultRole, Thought
     }
 
     /** Returns the value of the template's variable {@code messages}. */
-    List<Map<String, Object>> messages(ChatRequest request) {
+    List<Map<String, Object>> messages(ChatRequest request, JinjaTemplate template) {
         List<Map<String, Object>> messages = new ArrayList<>();
-        for (ChatMessage message : request.messages()) {
-            messages.add(fields(message, messages.size()));
+        List<Object> responses = new ArrayList<>();
+        for (int index = 0; index < request.messages().size(); index++) {
+            ChatMessage message = request.messages().get(index);
+            if (!message.response().isMissingNode()
+                    && template.references(RESPONSES)
+                    && !messages.isEmpty()
+                    && messages.getLast().containsKey("tool_calls")) {
+                responses.add(TemplateValues.response(message, index));
+                messages.getLast().put(RESPONSES, responses);
+            } else {
+                messages.add(fields(message, index));
+                responses = new ArrayList<>();
+            }
         }
         if (tools == Tools.VARIABLE || request.tools() == null) {
             return messages;

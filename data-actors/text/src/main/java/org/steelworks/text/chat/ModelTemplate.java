@@ -6,6 +6,7 @@ import java.time.LocalDateTime;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.steelworks.text.chat.template.JinjaTemplate;
 import org.steelworks.text.chat.template.value.MarkedText;
 import org.steelworks.text.chat.template.value.RefusedConversation;
@@ -70,7 +71,7 @@ public record ModelTemplate(JinjaTemplate program, Map<String, String> tokens, M
         Map<String, Object> values = new HashMap<>();
         request.options().forEach((name, value) -> values.put(name, TemplateValues.json(value, MarkedText.MESSAGE)));
         values.putAll(tokens);
-        values.put("messages", layout.messages(request));
+        values.put("messages", layout.messages(request, program));
         values.put("add_generation_prompt", addGenerationPrompt);
         values.put("tools", TemplateValues.json(request.tools(), MessagePart.TOOLS));
         values.put("documents", null);
@@ -107,6 +108,25 @@ public record ModelTemplate(JinjaTemplate program, Map<String, String> tokens, M
             return prompt.startsWith(withoutPrompt) ? prompt.substring(withoutPrompt.length()) : "";
         } catch (RefusedConversation e) {
             return "";
+        }
+    }
+
+    /** The system message that the template adds to a conversation without one. */
+    public Optional<String> defaultSystem() {
+        String marker = "probe_system";
+        try {
+            String without = render(List.of(USER), true, FIXED_DATE).toString();
+            String[] around = render(List.of(new ChatMessage("system", marker), USER), true, FIXED_DATE)
+                    .toString()
+                    .split(marker, -1);
+            return around.length == 2
+                            && without.length() > around[0].length() + around[1].length()
+                            && without.startsWith(around[0])
+                            && without.endsWith(around[1])
+                    ? Optional.of(without.substring(around[0].length(), without.length() - around[1].length()))
+                    : Optional.empty();
+        } catch (RefusedConversation e) {
+            return Optional.empty();
         }
     }
 

@@ -65,6 +65,14 @@ final class TemplateValues {
         return fields;
     }
 
+    /** Converts a tool result to an element of {@code tool_responses}. */
+    static Map<String, Object> response(ChatMessage result, int index) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        putText(fields, "name", result.name(), MessagePart.NAME.mark(index));
+        fields.put("response", json(result.response(), MessagePart.CONTENT.mark(index)));
+        return fields;
+    }
+
     private static Map<String, Object> call(ToolCall call, int index) {
         Map<String, Object> function = new LinkedHashMap<>();
         function.put("name", MarkedText.of(call.name(), MessagePart.CALLS.mark(index)));

@@ -10,8 +10,8 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
  * @param id the ID that links the call to its result, or empty
  */
 public record ToolCall(String name, JsonNode arguments, String id) {
-    private static final String BEGIN = "<tool_call>\n";
-    private static final String END = "\n</tool_call>";
+    static final String BEGIN = "<tool_call>\n";
+    static final String END = "\n</tool_call>";
 
     /** A call without an id. */
     public ToolCall(String name, JsonNode arguments) {

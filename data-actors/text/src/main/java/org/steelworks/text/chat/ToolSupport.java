@@ -86,6 +86,14 @@ public final class ToolSupport {
         return rendersTools;
     }
 
+    boolean rendersCalls() {
+        return rendersCalls;
+    }
+
+    boolean rendersResults() {
+        return rendersResults;
+    }
+
     boolean endsCallsWithResultTag() {
         return endsCallsWithResultTag;
     }

@@ -10,6 +10,10 @@ import java.io.UncheckedIOException;
 
 /** Tools as plain message text, for chat templates that have no format for them. Fine-tuning and serving share this format. */
 final class ToolText {
+    static final String OPEN = "# Tools\n\n<tools>\n";
+    static final String CLOSE =
+            "</tools>\n\nTo use one, write:\n<tool_call>\n{\"name\": …, \"arguments\": {…}}\n</tool_call>";
+
     /** Writes JSON with the same spacing as a template's {@code tojson}. */
     private static final ObjectWriter JSON = new ObjectMapper()
             .writer(new DefaultPrettyPrinter(Separators.createDefaultInstance()
@@ -44,14 +48,12 @@ final class ToolText {
 
     /** The description of the tools, and of how to call one. */
     static String of(JsonNode tools) {
-        StringBuilder text = new StringBuilder("# Tools\n\n<tools>\n");
+        StringBuilder text = new StringBuilder(OPEN);
         if (tools.isArray()) {
             tools.forEach(tool -> text.append(tool).append('\n'));
         } else {
             text.append(tools.isTextual() ? tools.textValue() : tools).append('\n');
         }
-        return text.append(
-                        "</tools>\n\nTo use one, write:\n<tool_call>\n{\"name\": …, \"arguments\": {…}}\n</tool_call>")
-                .toString();
+        return text.append(CLOSE).toString();
     }
 }

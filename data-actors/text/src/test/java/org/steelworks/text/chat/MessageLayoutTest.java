@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.text.chat.sample.SampleRule;
 import org.steelworks.text.chat.sample.TextCoverage;
 import org.steelworks.text.chat.sample.TextSample;
@@ -84,6 +85,43 @@ class MessageLayoutTest {
         coverage.add(sample.text());
         assertThat(coverage.omitted()).isEmpty();
         assertThat(coverage.omitsTools()).isFalse();
+    }
+
+    @ParameterizedTest
+    @MethodSource("layouts")
+    void shouldLetOtherProgramsRenderWhatWasTrained(JsonNode layout) {
+        assertRendersAlone(renderer(layout), layout.get("template").asText());
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{% for m in messages %}<|im_start|>{{ m.role }}\n{{ m.content }}<|im_end|>\n{% endfor %}"
+                        + "{% if add_generation_prompt %}<|im_start|>assistant\n{% endif %}",
+                "{% if messages[0].role != 'system' %}<|im_start|>system\nYou're BODY.<|im_end|>\n{% endif %}"
+                        + "{% for m in messages %}<|im_start|>{{ m.role }}\n{{ m.content }}<|im_end|>\n{% endfor %}"
+                        + "{% if add_generation_prompt %}<|im_start|>assistant\n{% endif %}",
+                "{% for m in messages %}{{ raise_exception('role') if m.role == 'tool' }}[{{ m.role }}]{{ m.content }}<|end|>{% endfor %}"
+            })
+    void shouldLetOtherProgramsRenderToolsThatATemplateLacks(String template) {
+        assertRendersAlone(
+                new ChatRenderer(ModelTemplate.of(template, Map.of()), Set.of("<|end|>"), Set.of()), template);
+    }
+
+    /** The exported template gets OpenAI's form, as in transformers and llama.cpp. */
+    private static void assertRendersAlone(ChatRenderer renderer, String template) {
+        ModelTemplate exported = ModelTemplate.of(renderer.toolPrelude() + template, Map.of());
+        List<ChatMessage> all = new ArrayList<>(request(4).messages());
+        all.set(2, all.get(2).withReasoning("").withContent("I look."));
+        all.addAll(List.of(new ChatMessage("tool", "Seven."), new ChatMessage("assistant", "At six."), QUESTION));
+        for (ChatRequest request : List.of(
+                new ChatRequest(all.subList(0, 2)),
+                new ChatRequest(all.subList(1, all.size()), cases.get("tools"), Map.of()),
+                new ChatRequest(all.subList(0, 5), cases.get("tools"), Map.of()))) {
+            assertThat(exported.render(request, true, ModelTemplate.FIXED_DATE))
+                    .hasToString(
+                            renderer.prompt(request, ModelTemplate.FIXED_DATE).toString());
+        }
     }
 
     @ParameterizedTest

@@ -183,6 +183,7 @@ final class ServeRoutes {
     private static void describe(ServedModel model, ObjectNode target) {
         GenerationDefaults defaults = model.defaults();
         target.put("origin", model.origin());
+        model.weightsId().ifPresent(id -> target.put("weights_id", id.toString()));
         target.put("max_model_len", model.contextLength());
         target.put("chat", model.chatUnsupportedReason().isEmpty());
         target.putObject("defaults")

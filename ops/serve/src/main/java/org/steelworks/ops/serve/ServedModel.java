@@ -10,6 +10,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.steelworks.checkpoint.huggingface.WeightsId;
 import org.steelworks.eval.classify.ClassConstraint;
 import org.steelworks.eval.classify.ClassTrie;
 import org.steelworks.eval.inference.ChatPrompt;
@@ -107,6 +108,10 @@ final class ServedModel implements AutoCloseable {
             model.close();
             throw e;
         }
+    }
+
+    Optional<WeightsId> weightsId() {
+        return model.weightsId();
     }
 
     SharedGenerator generator() {

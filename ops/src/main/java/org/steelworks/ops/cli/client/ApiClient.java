@@ -252,8 +252,10 @@ public final class ApiClient {
         return post(TOKENS, body);
     }
 
-    JsonNode revokeToken(String id) {
-        return json(send("DELETE", TOKENS + "/" + requireValidName(id, "token", "token ls")));
+    JsonNode revokeToken(String id, boolean keepsJobs) {
+        return json(send(
+                "DELETE",
+                TOKENS + "/" + requireValidName(id, "token", "token ls") + (keepsJobs ? "?keep_jobs=true" : "")));
     }
 
     /**

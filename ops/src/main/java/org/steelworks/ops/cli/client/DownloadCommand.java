@@ -99,6 +99,7 @@ public final class DownloadCommand implements Callable<Integer> {
         return "dtype=" + encode(form.typeName())
                 + (step == null ? "" : "&step=" + encode(step))
                 + (form.isAdapter() ? "&adapter=true" : "")
+                + (form.allowsDoubtful() ? "&allow_doubtful=true" : "")
                 + (form.isGguf()
                         ? "&format=gguf&file=" + encode(target.getFileName().toString())
                         : "")

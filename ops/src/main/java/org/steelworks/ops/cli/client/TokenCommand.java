@@ -37,7 +37,7 @@ public final class TokenCommand implements Runnable {
                 "Create a token and print it. The token is not stored and cannot be shown again.",
                 "Every control node accepts the token within 5 seconds.",
                 "",
-                "viewer     can read everything except training data",
+                "viewer     can read everything except logs, events and other text that can quote a job's data",
                 "submitter  can also submit jobs, and stop, resume, scale and delete their own",
                 "operator   can also do that for all jobs, change their data, restart workers" + " and drain nodes",
                 "admin      can also create and revoke tokens"
@@ -148,16 +148,21 @@ public final class TokenCommand implements Runnable {
 
     @Command(
             name = "revoke",
-            description = "Revoke a token. Every control node rejects it within 5 seconds.",
+            description = "Revoke a token, and stop its jobs. Every control node rejects it within 5 seconds.",
             mixinStandardHelpOptions = true)
     int revoke(
             @Mixin ClusterOptions cluster,
-            @Parameters(paramLabel = "ID", description = "The token's id, as steel token ls shows it.") String id)
+            @Parameters(paramLabel = "ID", description = "The token's id, as steel token ls shows it.") String id,
+            @Option(names = "--keep-jobs", description = "Let its jobs continue, as when you only replace the token.")
+                    boolean keepsJobs)
             throws IOException {
-        JsonNode revoked = cluster.client().revokeToken(id);
+        JsonNode revoked = cluster.client().revokeToken(id, keepsJobs);
         spec.commandLine()
                 .getErr()
                 .println("Token " + id + " (" + revoked.path("name").asText() + ") is no longer valid");
+        revoked.path("stopped_jobs")
+                .forEach(
+                        job -> spec.commandLine().getErr().println("Job " + job.asText() + " stops with a checkpoint"));
         return 0;
     }
 }

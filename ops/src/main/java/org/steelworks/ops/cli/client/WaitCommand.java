@@ -77,9 +77,13 @@ public final class WaitCommand implements Callable<Integer> {
             JsonNode job = outage.call(() -> client.job(id));
             boolean warned = false;
             while (!LogFollower.hasEnded(job)) {
-                if (!warned && lacksPoints(job)) {
+                if (!warned && waitsFor(job, ReasonCode.HALVING_INCOMPLETE)) {
                     warned = true;
                     err.println("Job " + id + " waits: " + ClusterTable.text(job, "reason"));
+                }
+                if (waitsFor(job, ReasonCode.HALVING_UNDECIDED)) {
+                    err.println("Job " + id + " cannot continue: " + ClusterTable.text(job, "reason"));
+                    return CommandFailure.FAILED;
                 }
                 TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
                 job = outage.call(() -> client.job(id));
@@ -96,8 +100,7 @@ public final class WaitCommand implements Callable<Integer> {
         return exitCode;
     }
 
-    /** Such a sweep does not continue until its user acts. */
-    private static boolean lacksPoints(JsonNode job) {
-        return ReasonJson.read(job).details().stream().anyMatch(detail -> detail.is(ReasonCode.HALVING_INCOMPLETE));
+    private static boolean waitsFor(JsonNode job, ReasonCode cause) {
+        return ReasonJson.read(job).details().stream().anyMatch(detail -> detail.is(cause));
     }
 }

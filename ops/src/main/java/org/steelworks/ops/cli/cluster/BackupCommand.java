@@ -38,6 +38,12 @@ public final class BackupCommand implements Callable<Integer> {
     @Option(names = "--out", paramLabel = "FILE", required = true, description = "The file to write.")
     private Path out;
 
+    @Option(
+            names = "--without-outside",
+            description =
+                    "Succeed although a job's own --dir, checkpoint.dir or prepare.out is omitted. Save those yourself.")
+    private boolean skipsOutside;
+
     @Override
     public Integer call() throws IOException {
         if (Files.exists(out)) {
@@ -49,7 +55,10 @@ public final class BackupCommand implements Callable<Integer> {
         List<Omission> omissions;
         try (ProgressLine progress = Invocation.of(spec).progress("saving")) {
             omissions = NodeBackup.write(
-                    node, out.toAbsolutePath(), (done, total) -> progress.show(done, total, megabytes(done)));
+                    node,
+                    out.toAbsolutePath(),
+                    !skipsOutside,
+                    (done, total) -> progress.show(done, total, megabytes(done)));
         }
         PrintWriter err = spec.commandLine().getErr();
         omissions.forEach(omission -> err.println(line(omission)));

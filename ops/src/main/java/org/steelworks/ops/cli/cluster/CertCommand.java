@@ -197,6 +197,7 @@ public final class CertCommand implements Runnable {
                     aliases.toArray(String[]::new));
             write(dir, bundle, i == 0);
         }
+        printNote("A browser may trust " + authority.writeForBrowsers(dir) + ", which vouches only for these nodes.");
         return 0;
     }
 

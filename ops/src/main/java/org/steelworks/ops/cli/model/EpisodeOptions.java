@@ -24,7 +24,7 @@ final class EpisodeOptions {
             names = "--observation",
             paramLabel = "FIELD",
             description =
-                    "With --environment: the field of an observation that the model sees (default: the only text field, or else all fields as JSON).")
+                    "With --environment: the fields of an observation that the model sees, such as problem,hint or metadata.question (default: all except metadata and solutions).")
     private String observation;
 
     @Option(

@@ -145,6 +145,7 @@ public final class ExportCommand implements Callable<Integer> {
             // Opening verifies a checkpoint's checksums, and reports no progress.
             Invocation.of(spec).note("checking " + model);
         }
-        return new ModelExporter(model, base.folder(), tokenizer, edits, new ExportProgress(spec));
+        return new ModelExporter(
+                model, base.folder(), tokenizer, edits, form.allowsDoubtful(), new ExportProgress(spec));
     }
 }

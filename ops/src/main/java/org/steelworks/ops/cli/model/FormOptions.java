@@ -36,6 +36,9 @@ public final class FormOptions {
             description = "Model name in the model card or GGUF file (default: the name of --out).")
     private String name;
 
+    @Option(names = "--allow-doubtful", description = "Write the model even if a faulty device may have trained it.")
+    private boolean allowsDoubtful;
+
     /** Refuses unknown values, and options that contradict each other. */
     public void check() {
         if (!isGguf() && !format.equals("safetensors")) {
@@ -50,6 +53,10 @@ public final class FormOptions {
         if (adapter) {
             throw new CommandFailure(CommandFailure.USAGE, "a GGUF file holds the merged model: leave out --adapter");
         }
+    }
+
+    public boolean allowsDoubtful() {
+        return allowsDoubtful;
     }
 
     public boolean isGguf() {

@@ -20,6 +20,7 @@ import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.node.wiring.ShutdownSignals;
 import org.steelworks.ops.platform.http.Listening;
 import org.steelworks.ops.run.trust.ModelTrust;
+import org.steelworks.ops.run.trust.TrustText;
 import org.steelworks.ops.serve.ReasoningOutput;
 import org.steelworks.ops.serve.ServeSystemSettings;
 import org.steelworks.ops.serve.Serving;
@@ -135,6 +136,19 @@ public final class ServeCommand implements Callable<Integer> {
     @Mixin
     private InferenceOptions device;
 
+    @Option(names = "--allow-doubtful", description = "Serve a model even if a faulty device may have trained it.")
+    private boolean allowsDoubtful;
+
+    private void requireTrusted(Path model) throws IOException {
+        ModelTrust.warning(model).ifPresent(spec.commandLine().getErr()::println);
+        if (!allowsDoubtful
+                && ModelTrust.of(model)
+                        .filter(origin -> origin.trust().isDoubtful())
+                        .isPresent()) {
+            throw new CommandFailure(CommandFailure.FAILED, TrustText.refusal("steel serve"));
+        }
+    }
+
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
         CommandFailure.checkRange("--port", port, 0, 65_535);
@@ -155,6 +169,9 @@ public final class ServeCommand implements Callable<Integer> {
         }
         List<String> localModels =
                 modelArguments.stream().map(this::resolveModel).toList();
+        for (String model : localModels) {
+            requireTrusted(Path.of(model.substring(model.indexOf('=') + 1)));
+        }
         Serving.Options options = new Serving.Options(
                 localModels,
                 tokenizer,
@@ -174,10 +191,6 @@ public final class ServeCommand implements Callable<Integer> {
         try (Serving serving = Serving.start(options)) {
             PrintWriter err = spec.commandLine().getErr();
             serving.notes().forEach(err::println);
-            for (String model : localModels) {
-                ModelTrust.warning(Path.of(model.substring(model.indexOf('=') + 1)))
-                        .ifPresent(err::println);
-            }
             PrintWriter out = spec.commandLine().getOut();
             out.println("Chat  " + serving.url());
             out.println("API   " + serving.url() + "/v1");

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.OptionalDouble;
 import java.util.function.Function;
 import org.steelworks.eval.source.CustomExamples;
 import org.steelworks.eval.task.answer.FinalAnswer;
@@ -18,19 +17,19 @@ import org.steelworks.text.chat.ToolCall;
 public final class CheckReport {
     private final String model;
     private final ModelServer server;
-    private final OptionalDouble bits;
+    private final VerdictRule.Server facts;
     private final List<Observation> observations;
     private final List<Finding> findings;
 
     CheckReport(
             String model,
             ModelServer server,
-            OptionalDouble bits,
+            VerdictRule.Server facts,
             List<Observation> observations,
             List<Finding> findings) {
         this.model = model;
         this.server = server;
-        this.bits = bits;
+        this.facts = facts;
         this.observations = observations;
         this.findings = findings;
     }
@@ -61,8 +60,18 @@ public final class CheckReport {
         }
         lines.add("");
         findings.forEach(finding -> lines.add((finding.fails() ? "Likely cause: " : "Note: ") + finding.text()));
-        lines.add((passes() ? "The server runs " : "The server does not run ") + model + ".");
+        lines.add(verdict());
         return lines;
+    }
+
+    private String verdict() {
+        if (!passes()) {
+            return "The server does not run " + model + ".";
+        }
+        return "The server runs " + model
+                + (facts.hasSameId().isPresent()
+                        ? ". It shows the identifier of these weights."
+                        : ", or a model that these answers cannot tell apart from it, such as one that was trained a little more or less. It shows no identifier of its weights.");
     }
 
     private static String summary(Observation seen) {
@@ -112,7 +121,8 @@ public final class CheckReport {
                 .put("model", model)
                 .put("server", server.address())
                 .put("served_model", server.name());
-        bits.ifPresent(value -> json.put("bits_per_weight", value));
+        facts.bits().ifPresent(value -> json.put("bits_per_weight", value));
+        facts.hasSameId().ifPresent(isSame -> json.put("same_weights_id", isSame));
         ArrayNode causes = json.putArray("causes");
         ArrayNode notes = json.putArray("notes");
         findings.forEach(finding -> (finding.fails() ? causes : notes)

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -12,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalDouble;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.steelworks.core.json.Mappers;
@@ -29,9 +29,6 @@ public final class ModelServer {
     private static final Duration LISTING_TIMEOUT = Duration.ofSeconds(10);
 
     private static final int MAX_LISTED_NAMES = 10;
-
-    /** {@code steel serve} rounds weights to 8 bits at most. */
-    private static final double STEELWORKS_BITS = 8.5;
 
     /**
      * @param key the API key, if the user has named one
@@ -53,12 +50,14 @@ public final class ModelServer {
     private final JsonHttp http;
     private final JsonNode listed;
     private boolean acceptsPenalties = true;
+    private boolean isOllama;
 
     private ModelServer(Settings settings, Map<String, String> environment) throws ServerUnusable {
         this.settings = settings;
         this.root = root(settings.url());
         this.http = client(environment, settings.timeout());
         this.listed = choose(listModels(client(environment, LISTING_TIMEOUT)));
+        this.isOllama = isOwnedBy("library");
     }
 
     /** @param environment the variables that name proxies and certificate authorities */
@@ -149,20 +148,26 @@ public final class ModelServer {
         return root;
     }
 
-    /** The bits for each weight of the served file, if the server tells them. llama.cpp does. */
-    OptionalDouble bitsPerWeight() {
-        JsonNode meta = listed.path("meta");
-        if (meta.path("size").asDouble() > 0 && meta.path("n_params").asDouble() > 0) {
-            return OptionalDouble.of(Byte.SIZE
-                    * meta.path("size").asDouble()
-                    / meta.path("n_params").asDouble());
-        }
-        return OptionalDouble.empty();
+    /** Whether the server's list or an answer has shown it to be Ollama. */
+    boolean isOllama() {
+        return isOllama;
     }
 
-    /** The fewest bits for each weight that the server may use, if they are known. */
-    OptionalDouble minBits() {
-        return isOwnedBy("steelworks") ? OptionalDouble.of(STEELWORKS_BITS) : bitsPerWeight();
+    /** Asks about the weights. Call it after a request, because a server may load its model only then. */
+    ServedWeights weights() throws ServerUnusable {
+        try {
+            if (isOwnedBy("steelworks")) {
+                return new ServedWeights(choose(listModels(http)), MissingNode.getInstance());
+            } else if (isOllama) {
+                ObjectNode request = JsonNodeFactory.instance.objectNode().put("model", name());
+                return new ServedWeights(listed, send(http, "/api/show", request));
+            } else if (isOwnedBy("llamacpp")) {
+                return new ServedWeights(listed, send(http, "/props", null));
+            }
+        } catch (HttpFailure optional) {
+            // A proxy may pass only OpenAI's routes.
+        }
+        return new ServedWeights(listed, MissingNode.getInstance());
     }
 
     private boolean isOwnedBy(String program) {
@@ -222,9 +227,15 @@ public final class ModelServer {
         return probe.hasTools() ? request.set("tools", probe.chat().get().tools()) : request;
     }
 
-    private static void put(ChatMessage message, ObjectNode json) {
+    private void put(ChatMessage message, ObjectNode json) {
         json.put("role", message.role()).put("content", message.content());
-        Map.of("reasoning_content", message.reasoning(), "tool_call_id", message.callId(), "name", message.name())
+        Map.of(
+                        isOllama ? "reasoning" : "reasoning_content",
+                        message.reasoning(),
+                        "tool_call_id",
+                        message.callId(),
+                        "name",
+                        message.name())
                 .forEach((key, value) -> {
                     if (!value.isEmpty()) {
                         json.put(key, value);
@@ -256,6 +267,7 @@ public final class ModelServer {
             }
             return new Reply(new Answer("", "", List.of(), false), 0, Optional.of(describe(e)));
         }
+        isOllama |= response.path("system_fingerprint").asText().equals("fp_ollama");
         JsonNode choice = response.path("choices").path(0);
         JsonNode message = choice.path("message");
         if (!(probe.chat().isPresent()

@@ -6,11 +6,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.function.Consumer;
+import org.steelworks.checkpoint.huggingface.WeightsId;
+import org.steelworks.core.model.Parameter;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.source.CustomExamples;
+import org.steelworks.text.chat.template.JinjaTemplate;
 
 /**
  * Compares a server with this process's own computation of a model.
@@ -32,10 +37,16 @@ public record ServerCheck(
         List<Observation> observations = new ArrayList<>();
         boolean usesCpuDecoder;
         String name;
+        Optional<WeightsId> ownId;
+        double ownPenalty;
+        double embeddingShare;
         int skippedRows = 0;
         try (LanguageModel model = LanguageModel.load(choice, device)) {
             model.notes().forEach(notes);
             name = model.name();
+            ownId = model.weightsId();
+            ownPenalty = model.conventions().exportedSampling().repetitionPenalty();
+            embeddingShare = embeddingShare(model.spec());
             usesCpuDecoder = model.size().usesCpuDecoder();
             Observer observer = new Observer(model, server);
             List<Probe> probes = probes(model);
@@ -61,19 +72,36 @@ public record ServerCheck(
                     + " rows do not fit the model's context or chat template, and are left out");
         }
         List<Trace> traces = observations.stream().map(Observation::trace).toList();
+        ServedWeights weights = server.weights();
         Rounding rounding = Rounding.NONE;
         if (traces.stream().mapToDouble(Trace::regret).sum() > Rounding.NEGLIGIBLE) {
             progress.accept("measuring what rounding does to the model");
-            int simulated = Rounding.simulatedBits(bits.isPresent() ? bits : server.minBits());
+            int simulated = Rounding.simulatedBits(bits.isPresent() ? bits : weights.layerBits(embeddingShare));
             // In fp32, the rounded weights would take twice the memory of a model in bf16.
             try (LanguageModel rounded =
                     LanguageModel.loadRounded(choice, usesCpuDecoder ? device.quantized() : device, simulated)) {
                 rounding = Rounding.measure(rounded, traces);
             }
         }
-        OptionalDouble knownBits = bits.isPresent() ? bits : server.bitsPerWeight();
+        OptionalDouble knownBits = bits.isPresent() ? bits : weights.bits();
+        Optional<Boolean> hasSameId = weights.id().flatMap(served -> ownId.map(served::matches));
+        VerdictRule.Server facts = new VerdictRule.Server(knownBits, server.isOllama(), hasSameId);
         return new CheckReport(
-                name, server, knownBits, observations, new VerdictRule(observations, rounding, knownBits).findings());
+                name,
+                server,
+                facts,
+                observations,
+                new VerdictRule(observations, rounding, facts, ownPenalty).findings());
+    }
+
+    /** The embeddings and the head are the only matrices with a row for each token. */
+    private static double embeddingShare(ModelSpec spec) {
+        ParameterTable table = ParameterTable.of(spec);
+        return table.parameters().stream()
+                        .filter(parameter -> parameter.shape().extent(0) == spec.vocabSize())
+                        .mapToDouble(Parameter::length)
+                        .sum()
+                / table.elements();
     }
 
     private List<Probe> probes(LanguageModel model) throws IOException {
@@ -81,7 +109,11 @@ public record ServerCheck(
         // A server invents a template for a model that has none.
         if (model.conventions().template().isPresent()) {
             // Steelworks can also present tools with a template that lacks them, but other servers do not.
-            boolean hasTools = model.chat().referencesVariable("tools")
+            boolean hasTools = model.conventions()
+                            .exportedTemplate(model.tokenizer())
+                            .filter(template ->
+                                    JinjaTemplate.of(template.text()).references("tools"))
+                            .isPresent()
                     && !model.chat().toolCallFormats().isEmpty();
             probes.addAll(Probe.chats(hasTools, model.spec().attention().window()));
         }

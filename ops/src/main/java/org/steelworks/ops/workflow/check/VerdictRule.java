@@ -13,9 +13,15 @@ import java.util.stream.Stream;
  * Decides whether a server runs the model, and names the likely causes if it does not. An answer is judged by its
  * regret: how much less likely the model finds the served tokens than its own choices.
  *
- * @param bits the server's bits for each weight, if they are known
+ * @param ownPenalty the repetition penalty that the model's exports have as their default
  */
-record VerdictRule(List<Observation> observations, Rounding rounding, OptionalDouble bits) {
+record VerdictRule(List<Observation> observations, Rounding rounding, Server server, double ownPenalty) {
+    /**
+     * @param bits the server's bits for each weight, if they are known
+     * @param hasSameId whether it shows the identifier of the model's weights, or another one. Empty if it shows none
+     */
+    record Server(OptionalDouble bits, boolean isOllama, Optional<Boolean> hasSameId) {}
+
     private static final List<Double> COMMON_PENALTIES = List.of(1.05, 1.1, 1.15, 1.2, 1.3, 1.5, 2.0);
 
     /** A penalty is the cause if it leaves at most this share of the regret. */
@@ -38,6 +44,8 @@ record VerdictRule(List<Observation> observations, Rounding rounding, OptionalDo
         refusals(findings);
         prompts(findings);
         answers(findings);
+        identifier(findings);
+        wrappedTexts(findings);
         defaults(findings);
         calls(findings);
         findings.sort(Comparator.comparing(finding -> !finding.fails()));
@@ -113,20 +121,56 @@ record VerdictRule(List<Observation> observations, Rounding rounding, OptionalDo
                 });
     }
 
-    private static Finding thinking(String detail) {
+    private Finding thinking(String detail) {
         return new Finding(
                 Finding.Cause.THINKING,
                 true,
                 "The server uses another thinking mode than the model." + detail
-                        + " Export the model again, or set the mode with llama-server's --reasoning or with enable_thinking.");
+                        + (server.isOllama()
+                                ? " Ollama chooses the mode for some families itself: let each request set think or reasoning_effort, or use llama.cpp."
+                                : " Export the model again, or set the mode with llama-server's --reasoning or with enable_thinking."));
     }
 
-    private static Finding template(String detail) {
+    private Finding template(String detail) {
         return new Finding(
                 Finding.Cause.TEMPLATE,
                 true,
                 "The server builds another prompt, probably with another chat template or tokenizer." + detail
-                        + " Serve the export with its own template: llama-server needs --jinja, and no --chat-template.");
+                        + (server.isOllama()
+                                ? " Create the model from the export's Modelfile. If the export said that Ollama ignores the template, use llama.cpp."
+                                : " Serve the export with its own template: llama-server needs --jinja, and no --chat-template."));
+    }
+
+    private void identifier(List<Finding> findings) {
+        if (!server.hasSameId().orElse(true)
+                && findings.stream().noneMatch(finding -> finding.cause() == Finding.Cause.WEIGHTS)) {
+            findings.addFirst(
+                    new Finding(
+                            Finding.Cause.WEIGHTS,
+                            true,
+                            "The server shows the identifier of other weights. Let it load this model's export, or check the model that it has."));
+        }
+    }
+
+    private void wrappedTexts(List<Finding> findings) {
+        if (answered().anyMatch(Observation::isChat)
+                && findings.stream().noneMatch(Finding::fails)
+                && answered().anyMatch(seen -> !seen.isChat() && seen.prompt().differs())) {
+            findings.add(new Finding(
+                    Finding.Cause.TEMPLATE,
+                    false,
+                    (server.isOllama()
+                                    ? "Ollama applies the chat template to plain texts too"
+                                    : "The server builds another prompt for plain texts")
+                            + ", so only the chats were checked."));
+        }
+    }
+
+    /** The penalty of the served answers. Ollama has no field with which a request could turn off the model's own. */
+    private double servedPenalty() {
+        List<Trace.Choice> choices =
+                textChoices(answered().filter(seen -> !seen.prompt().differs()).toList());
+        return regret(choices, ownPenalty) < regret(choices, 1) ? ownPenalty : 1;
     }
 
     /** An answer to another prompt says nothing about the weights. */
@@ -161,6 +205,13 @@ record VerdictRule(List<Observation> observations, Rounding rounding, OptionalDo
             // Another model often has another template too.
             findings.add(0, otherChoices(wrong.get(), texts, chats));
             return;
+        }
+        if (servedPenalty() != 1) {
+            findings.add(new Finding(
+                    Finding.Cause.SAMPLING,
+                    false,
+                    "The server applies the model's own repetition penalty of " + ownPenalty
+                            + " to every request, so the answers were judged with it."));
         }
         stops(comparable, findings);
         quantization(comparable).ifPresent(findings::add);
@@ -214,7 +265,7 @@ record VerdictRule(List<Observation> observations, Rounding rounding, OptionalDo
 
     private boolean exceedsRounding(List<Observation> group) {
         List<Trace.Choice> choices = textChoices(group);
-        return regret(choices, 1) > rounding.allowance(choices);
+        return regret(choices, servedPenalty()) > rounding.allowance(choices);
     }
 
     private Finding otherChoices(List<Observation> wrong, List<Observation> texts, List<Observation> chats) {
@@ -222,7 +273,7 @@ record VerdictRule(List<Observation> observations, Rounding rounding, OptionalDo
         Observation worst = wrong.stream()
                 .max(Comparator.comparingDouble(seen -> seen.trace().regret()))
                 .orElseThrow();
-        double regret = regret(choices, 1);
+        double regret = regret(choices, servedPenalty());
         if (count(Observation.Setting.VARIES) >= MIN_SAMPLED_ANSWERS) {
             return new Finding(
                     Finding.Cause.SAMPLING,
@@ -262,14 +313,15 @@ record VerdictRule(List<Observation> observations, Rounding rounding, OptionalDo
                         "The server runs other weights, or computes them with other layers. Its tokens lose %.1f in log-probability, and %s explains at most %.1f. %s"
                                 + " Check that it has loaded this model's export, and that it meets what the export says about its version.",
                         regret,
-                        bits.isPresent() ? "rounding" : "rounding to 4 bits",
+                        server.bits().isPresent() ? "rounding" : "rounding to 4 bits",
                         rounding.allowance(choices),
                         quoted(worst)));
     }
 
     private void stops(List<Observation> comparable, List<Finding> findings) {
+        double penalty = servedPenalty();
         Predicate<Trace.Choice> isWrong =
-                choice -> choice.kind() != Trace.Kind.TEXT && choice.regret() > rounding.largeShift();
+                choice -> choice.kind() != Trace.Kind.TEXT && choice.regret(penalty) > rounding.largeShift();
         // Servers differ in the tokens at which they end a plain text.
         boolean hasChats = observations.stream().anyMatch(Observation::isChat);
         List<Observation> judged =
@@ -280,12 +332,12 @@ record VerdictRule(List<Observation> observations, Rounding rounding, OptionalDo
                 .toList();
         boolean neverStops = ends.size() > 1
                 && ends.stream().allMatch(choice -> choice.kind() == Trace.Kind.NO_STOP)
-                && regret(ends, 1) > rounding.allowance(ends);
+                && regret(ends, penalty) > rounding.allowance(ends);
         Optional<Observation> wrong = judged.stream()
                 .filter(seen -> seen.trace().choices().stream()
                         .anyMatch(choice -> choice.kind() != Trace.Kind.TEXT && (neverStops || isWrong.test(choice))))
                 .findFirst();
-        if (wrong.isPresent() && regret(ends, 1) > rounding.allowance(ends)) {
+        if (wrong.isPresent() && regret(ends, penalty) > rounding.allowance(ends)) {
             boolean missed =
                     wrong.get().trace().choices().stream().anyMatch(choice -> choice.kind() == Trace.Kind.NO_STOP);
             findings.add(new Finding(
@@ -305,7 +357,10 @@ record VerdictRule(List<Observation> observations, Rounding rounding, OptionalDo
 
     private Optional<Finding> quantization(List<Observation> comparable) {
         List<Trace.Choice> choices = textChoices(comparable);
-        long changed = choices.stream().filter(choice -> choice.regret() > 0).count();
+        double penalty = servedPenalty();
+        OptionalDouble bits = server.bits();
+        long changed =
+                choices.stream().filter(choice -> choice.regret(penalty) > 0).count();
         if (changed == 0) {
             return Optional.empty();
         }
@@ -321,7 +376,7 @@ record VerdictRule(List<Observation> observations, Rounding rounding, OptionalDo
                         rounded,
                         changed,
                         choices.size(),
-                        regret(choices, 1) / choices.size())));
+                        regret(choices, penalty) / choices.size())));
     }
 
     private long count(Observation.Setting setting) {
@@ -329,7 +384,7 @@ record VerdictRule(List<Observation> observations, Rounding rounding, OptionalDo
     }
 
     private void defaults(List<Finding> findings) {
-        if (findings.stream().anyMatch(finding -> finding.cause() == Finding.Cause.SAMPLING)) {
+        if (findings.stream().anyMatch(finding -> finding.fails() && finding.cause() == Finding.Cause.SAMPLING)) {
             return;
         }
         if (count(Observation.Setting.DEFAULT_PENALTY) >= MIN_SAMPLED_ANSWERS) {

@@ -11,6 +11,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.ShardIndex;
+import org.steelworks.ops.run.export.ModelEdits;
 import org.steelworks.ops.run.export.ModelExporter;
 import org.steelworks.ops.run.export.UntrainedTokens;
 import org.steelworks.ops.run.report.ModelSizes;
@@ -87,7 +88,13 @@ record DocumentPlanner(
         }
         // A pretraining recipe needs that file, which a run or an adapter lacks.
         Path exported = reader.folder().initialModel();
-        new ModelExporter(Path.of(model), null, null, reader.console().exportProgress())
+        new ModelExporter(
+                        Path.of(model),
+                        null,
+                        null,
+                        ModelEdits.NONE,
+                        true,
+                        reader.console().exportProgress())
                 .toFolder(exported.getFileName().toString(), DType.F32, false, List.of(), exported);
         String init = reader.folder().dir().relativize(exported).toString();
         return new ModelFiles(exported, init, init + "/config.json");

@@ -198,6 +198,7 @@ final class EpisodePlanner implements Planner.DataPlanner {
         List<String> typical = List.of();
         if (trials.canTry(run)) {
             HeldOutEpisodes before = trials.initialEpisodes(run);
+            FirstExample.ofPlayedEpisode(before.episodes().getFirst().episode()).forEach(this::log);
             check(before);
             newTokens = reader.request().sets("grpo.new_tokens")
                     ? before.newTokens()

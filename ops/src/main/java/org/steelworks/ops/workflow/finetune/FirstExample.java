@@ -10,11 +10,14 @@ import java.util.stream.Stream;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.data.read.record.RecordParser;
+import org.steelworks.eval.episode.EpisodeJson;
 
 /** Formats the first training example for the console. */
 final class FirstExample {
     /** A long text is shown as this many characters of its start and of its end. */
     private static final int SHOWN_CHARACTERS = 400;
+
+    private static final int SHOWN_MESSAGES = 6;
 
     private FirstExample() {}
 
@@ -39,6 +42,20 @@ final class FirstExample {
                         Stream.of("Tools:  " + offered),
                         lines("The first prompt as the model will see it:", List.of(prompt)).stream())
                 .toList();
+    }
+
+    /** @param episode see {@link EpisodeJson} */
+    static List<String> ofPlayedEpisode(JsonNode episode) {
+        List<String> transcript = EpisodeJson.transcript(episode);
+        List<String> shown =
+                new ArrayList<>(transcript.stream().limit(SHOWN_MESSAGES).toList());
+        if (transcript.size() > shown.size()) {
+            shown.add("[…]");
+        }
+        return lines(
+                "One episode of the starting model after its prompt, with the reward "
+                        + episode.path(EpisodeJson.REWARD) + ":",
+                shown);
     }
 
     static List<String> ofDocuments(DocumentSplit split) throws IOException {

@@ -337,14 +337,19 @@ class DownloadCommandTest {
     }
 
     @Test
-    void shouldWarnAboutADoubtfulModel() throws Exception {
+    void shouldHandOutADoubtfulModelOnlyOnRequest() throws Exception {
         RunRequest run = submitWithCheckpoints(10);
         Files.writeString(run.dir().resolve(AuditFile.FILE), """
                 {"unchecked": [], "unverified": [], "faulty": [], "superseded": [],
                  "disputed": [{"worker": "n/w0", "from": 3, "to": 10}]}
                 """);
 
-        CliRun download = download(run);
+        CliRun refused = download(run);
+        assertThat(refused.exitCode()).isEqualTo(1);
+        assertThat(refused.err()).contains("is doubtful", "steel resume " + run.job(), "--allow-doubtful");
+        assertThat(out).doesNotExist();
+
+        CliRun download = steel("download", run.job(), "--out", out, "--allow-doubtful");
 
         assertThat(download.exitCode()).isZero();
         assertThat(download.err()).contains("is doubtful", "steel resume " + run.job());

@@ -21,6 +21,7 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.core.witness.Fact;
 import org.steelworks.core.witness.FactFolder;
 import org.steelworks.ops.admin.support.JobsLocation;
+import org.steelworks.ops.cli.CliRun;
 
 /** The jobs that {@code steel backup} and {@code steel restore} name, and the exit code that cron sees. */
 class BackupOmissionsTest {
@@ -39,26 +40,31 @@ class BackupOmissionsTest {
     }
 
     @Test
-    void shouldNameEveryJobWithItsOwnDirAndSucceed() throws IOException {
+    void shouldFailAndNameEveryJobWithItsOwnDir() throws IOException {
         String recipe = Files.readString(run.resolve("recipe.resolved.yaml"));
         List<String> texts = new ArrayList<>();
         for (int i = 2; i < 32; i++) {
             Path own = cluster.dir.resolve("runs/" + i);
             cluster.record("pretrain-100" + i, own, "SUCCEEDED", 4, recipe);
-            texts.add("Note: Job pretrain-100" + i + " is omitted: its folder " + own + " is outside");
+            texts.add("Job pretrain-100" + i + " is omitted: its folder " + own + " is outside");
         }
 
-        assertNamed(0, texts.toArray(String[]::new));
+        assertNamed(1, texts.toArray(String[]::new));
     }
 
     @Test
-    void shouldNameAJobWithItsOwnCheckpointDirAndSucceed() throws IOException {
+    void shouldFailForAJobWithItsOwnCheckpointDirUnlessTheUserSavesIt() throws IOException {
         Path own = cluster.dir.resolve("weights");
         String recipe = Files.readString(run.resolve("recipe.resolved.yaml"));
         cluster.record("pretrain-0001", run, "SUCCEEDED", 4, recipe.replace("  dir: null", "  dir: \"" + own + "\""));
         Disk.delete(run.resolve("checkpoints"));
 
-        assertNamed(0, "Job pretrain-0001 is incomplete: its recipe puts its output into " + own);
+        assertNamed(1, "Job pretrain-0001 is incomplete: its recipe puts its output into " + own, "--without-outside");
+
+        CliRun chosen =
+                CliRun.of("backup", cluster.node, "--out", cluster.dir.resolve("chosen.zip"), "--without-outside");
+        assertThat(chosen.exitCode()).as(chosen.err()).isZero();
+        assertThat(chosen.err()).contains("Note: Job pretrain-0001 is incomplete");
     }
 
     @ParameterizedTest

@@ -11,6 +11,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,6 +48,34 @@ class CertCommandTest {
         assertThat(bundle("node-1").roles()).containsExactly("control", "data", "gpu");
         assertThat(bundle("node-1").jobs()).isNull();
         assertThat(bundle("gpu-2").control()).containsExactly("10.0.0.1:7701");
+    }
+
+    /** Browsers apply the name constraints of a trusted certificate, and so does OpenSSL. */
+    @Test
+    @Tag("needs-openssl")
+    void shouldGiveBrowsersACertificateThatVouchesOnlyForTheControlNodes() throws Exception {
+        cert("init", "--host", "10.0.0.1");
+        cert("node", "site", "--host", "bank.example");
+
+        assertThat(verifyForBrowser("node-1")).endsWith(": OK");
+        assertThat(verifyForBrowser("site")).contains("permitted subtree violation");
+    }
+
+    private String verifyForBrowser(String node) throws Exception {
+        JoinBundle bundle = bundle(node);
+        KeyStore keys = KeyStore.getInstance("PKCS12");
+        keys.load(new ByteArrayInputStream(bundle.keyStore()), bundle.password().toCharArray());
+        Path certificate = Files.write(
+                dir.resolve(node + ".der"), keys.getCertificate("node").getEncoded());
+        Process openssl = new ProcessBuilder(
+                        "openssl",
+                        "verify",
+                        "-CAfile",
+                        dir.resolve("certificates/browser.pem").toString(),
+                        certificate.toString())
+                .redirectErrorStream(true)
+                .start();
+        return openssl.inputReader().readAllAsString().strip();
     }
 
     private Invitation.Terms invite(Object... arguments) throws Exception {

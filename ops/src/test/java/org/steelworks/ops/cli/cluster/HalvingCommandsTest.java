@@ -166,7 +166,7 @@ class HalvingCommandsTest {
     }
 
     @Test
-    void shouldTakeOutAPointThatUsesUpItsTimeLimit() throws Exception {
+    void shouldLeaveARoundUndecidedWhileAPointHasNoTimeLeft() throws Exception {
         server.scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 1)));
         Object[] command = {
             "submit", recipe, "--set", VALIDATION, "--name", "g", "--sweep", RATES, "--halving", 3, "--time-limit", "1s"
@@ -183,6 +183,11 @@ class HalvingCommandsTest {
         }
 
         steel(0, "resume", ids.get(1), "--time-limit", "1h");
+        assertThat(train(0.5)).isEqualTo(ids.get(1));
+        assertThat(steel(1, "wait", ids.get(1)).err()).contains("the round stays undecided", ids.get(0));
+
+        steel(0, "delete", ids.get(0));
+        steel(0, "delete", ids.get(2));
         assertThat(train(0.5)).isEqualTo(ids.get(1));
         assertThat(steel(0, "wait", ids.get(1)).err()).contains("succeeded");
     }

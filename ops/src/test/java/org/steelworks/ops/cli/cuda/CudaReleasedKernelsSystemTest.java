@@ -42,7 +42,7 @@ class CudaReleasedKernelsSystemTest {
                     .contains("train.kernels is fused");
 
             assertThat(Steel.expectFailure("train", recipe, "--dir", run, "--resume", "--workers=1"))
-                    .contains(name.equals("saved") ? "--new-chapter" : "does not repeat the ledger");
+                    .contains("--new-chapter");
 
             Steel.ok("train", recipe, "--dir", run, "--resume", "--new-chapter");
 

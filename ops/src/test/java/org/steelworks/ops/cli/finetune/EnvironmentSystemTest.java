@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -184,13 +185,34 @@ class EnvironmentSystemTest {
     }
 
     @Test
-    void shouldFailIfNoEpisodeGetsAReward() throws IOException {
+    void shouldStoreNothingOfAStepWhoseRewardsFailedAndContinueOnceTheyWork() throws IOException {
+        AtomicBoolean works = new AtomicBoolean();
         try (LoopbackEnvironment environment = new LoopbackEnvironment(
                 ScriptedGame.MESSAGE_SCHEMA,
-                () -> ScriptedGame.answering(move -> ScriptedGame.observation("Again.", null, false)))) {
-            assertThat(Steel.expectFailure(
-                            "train", recipe(environment), "--dir", folder.resolve("run"), "--workers", 1))
-                    .contains("no episode of step 1 got a reward", "all null", "grpo.reward.command");
+                () -> ScriptedGame.answering(
+                        move -> ScriptedGame.observation("Again.", works.get() ? 1.0 + move.length() : null, false)))) {
+            Path recipe = recipe(environment);
+            TrainedRun run = new TrainedRun(folder.resolve("run"));
+            assertThat(Steel.expectFailure("train", recipe, "--dir", run.dir(), "--workers", 1))
+                    .contains("sent the reward null for every move", "add a reward program");
+            assertThat(run.steps()).isZero();
+
+            works.set(true);
+            Steel.ok("train", recipe, "--dir", run.dir(), "--workers", 1, "--resume");
+            assertThat(Steel.metric(run.dir(), 1, "reward")).isPositive();
+        }
+    }
+
+    @Test
+    void shouldNotApplyAFirstStepInWhichNoEpisodeGetsAReward() throws IOException {
+        try (LoopbackEnvironment environment = new LoopbackEnvironment(
+                ScriptedGame.MESSAGE_SCHEMA,
+                () -> ScriptedGame.answering(move -> ScriptedGame.error("VALIDATION_ERROR", "Invalid message")))) {
+            TrainedRun run = new TrainedRun(folder.resolve("run"));
+
+            assertThat(Steel.expectFailure("train", recipe(environment), "--dir", run.dir(), "--workers", 1))
+                    .contains("no episode of step 1 got a reward", "grpo.reward.command");
+            assertThat(run.steps()).isZero();
         }
     }
 

@@ -47,6 +47,7 @@ class ExampleJudgeTest {
     private Path folder;
 
     private HttpServer server;
+    private volatile int context = Integer.MAX_VALUE;
     private final List<JsonNode> requests = new CopyOnWriteArrayList<>();
 
     @AfterEach
@@ -64,6 +65,10 @@ class ExampleJudgeTest {
         server.createContext("/v1/chat/completions", exchange -> {
             ObjectNode request = (ObjectNode) JSON.readTree(exchange.getRequestBody());
             requests.add(request.put("key", exchange.getRequestHeaders().getFirst("Authorization")));
+            response.putObject("usage")
+                    .put(
+                            "prompt_tokens",
+                            Math.min(context, request.get("messages").toString().length() / 4));
             byte[] body = JSON.writeValueAsBytes(response);
             exchange.getResponseHeaders().add("Location", "/v1/chat/completions");
             exchange.sendResponseHeaders(statuses[Math.min(requests.size(), statuses.length) - 1], body.length);
@@ -114,6 +119,17 @@ class ExampleJudgeTest {
                     .containsExactly(0.8, 0.8, 0.8);
             assertThatThrownBy(() -> rewards(serving.url() + "/v1", 1)).hasMessageContaining("HTTP 401");
         }
+    }
+
+    @Test
+    void shouldGiveNoGradeIfTheServerReadOnlyAPartOfThePrompt() throws IOException {
+        String url = scripted("{\"grade\": 3}", 200);
+        String criterion = "Is it kind? ".repeat(100);
+        assertThat(rewards(url, 1, "--criterion", criterion)).containsExactly(0.3);
+
+        context = 256;
+        assertThatThrownBy(() -> rewards(url, 1, "--criterion", criterion))
+                .hasMessageContaining("the server read only 256 tokens");
     }
 
     @Test

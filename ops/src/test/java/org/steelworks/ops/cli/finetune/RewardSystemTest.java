@@ -11,7 +11,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.checkpoint.ledger.StepLedgerReader;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.generation.Chapter;
 import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.cli.TrainedRun;
 import org.steelworks.ops.testkit.TinyModel;
 
@@ -95,6 +99,42 @@ class RewardSystemTest {
                 .contains("grpo.reward is not a pure function");
     }
 
+    @Test
+    void randomRewardsAreRefusedUnlessTheyAreRecorded() throws IOException {
+        Files.writeString(folder.resolve("reward.sh"), "while read -r line; do n=$((n + 1)); echo $n; done");
+        Path run = folder.resolve("run");
+
+        assertThat(Steel.expectFailure("train", recipe("{command: [sh, reward.sh]}"), "--dir", run, "--workers", 1))
+                .contains("the reward program gave one answer", "grpo.reward.record: true");
+        assertThat(run.resolve("ledger.jsonl")).isEmptyFile();
+
+        Path recipe = folder.resolve("grpo.yaml");
+        Steel.ok("train", recipe, "--dir", run, "--resume", "--workers", 1, "--set", "grpo.reward.record=true");
+    }
+
+    @Test
+    void anEditedRewardProgramBeginsAChapterOnce() throws IOException {
+        Path program = folder.resolve("reward.sh");
+        Path run = folder.resolve("run");
+        Path recipe = recipe("{command: [sh, reward.sh]}");
+        Files.writeString(
+                program,
+                "while read -r line; do grep -q '\"step\":2' %s && exit 1; echo 1; done"
+                        .formatted(run.resolve("ledger.jsonl")));
+        Steel.expectFailure("train", recipe, "--dir", run, "--workers", 1, "--set", "train.steps=40");
+        Files.writeString(program, "while read -r line; do echo 2; done");
+
+        Steel.ok("train", recipe, "--dir", run, "--resume", "--workers", 1, "--set", "train.steps=40");
+
+        try (StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(run), "")) {
+            assertThat(ledger.chapters()).hasSize(2);
+            Chapter second = ledger.chapters().getLast();
+            assertThat(second.differs()).isEqualTo("the reward program has changed");
+            assertThat(Steel.metric(run, (int) second.step(), "reward")).isEqualTo(1);
+            assertThat(Steel.metric(run, (int) second.step() + 1, "reward")).isEqualTo(2);
+        }
+    }
+
     private static void assertMetricsMatchCompletions(Path run) throws IOException {
         List<String> lines = Files.readAllLines(run.resolve("metrics.jsonl"));
         double sum = 0;
@@ -130,18 +170,19 @@ class RewardSystemTest {
     }
 
     @Test
-    void unconfirmedRepliesCauseAWarningAndAFloodFailsTheRunWithTheStepBeforeSaved() throws IOException {
-        // The sleeping process hides whether the program has finished. Line 23 belongs to step 2.
+    void anOpaqueProgramCausesAWarningAndAFloodFailsTheRunWithTheStepBeforeSaved() throws IOException {
+        // The sleeping process hides whether the program has finished. Line 31 belongs to step 2.
         Files.writeString(
                 folder.resolve("reward.sh"),
-                "sleep 900 & cat | while read -r line; do [ $((n += 1)) -lt 23 ] || yes 42; echo 1; done");
+                "sleep 900 & cat | while read -r line; do echo >> %1$s; [ $(wc -l < %1$s) -lt 31 ] || yes 42; echo 1; done"
+                        .formatted(folder.resolve("lines")));
         Path run = folder.resolve("run");
 
         CliRun train = CliRun.of("train", recipe("{command: [sh, reward.sh]}"), "--dir", run, "--workers", 1);
 
         assertThat(train.exitCode()).isNotZero();
         assertThat(train.err())
-                .containsOnlyOnce("warning: the replies of the reward program")
+                .containsOnlyOnce("is started again for each answer")
                 .contains("more than one line", "'42'");
         assertThat(run.resolve("events.jsonl")).content().containsOnlyOnce("reward_unconfirmed");
         assertThat(run.resolve("metrics.jsonl")).content().hasLineCount(1);

@@ -8,6 +8,8 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -227,6 +229,54 @@ class CheckCommandTest {
     })
     void shouldNameWhatDiffersInAServedModel(String model, String servedModel, String cause) throws IOException {
         assertCauses(model, served(), servedModel, cause);
+    }
+
+    @Test
+    void shouldPassTheModelsOwnPenaltyAndNoteWrappedTextsInOllama() throws IOException {
+        String ollama = edited(
+                request -> {
+                    request.remove("repetition_penalty");
+                    if (request.has("prompt")) {
+                        request.put("prompt", "user: " + request.get("prompt").asText());
+                    }
+                },
+                response -> response.put("system_fingerprint", "fp_ollama"));
+
+        JsonNode report = check(folder.resolve("penalty"), ollama, "--served-model", "penalty", "--bits", 16);
+
+        assertThat(report.path("causes")).as(report.toString()).isEmpty();
+        assertThat(report.path("notes").toString())
+                .contains("own repetition penalty of 1.3", "Ollama applies the chat template to plain texts");
+        assertThat(check(folder.resolve("closed"), ollama, "--served-model", "open")
+                        .at("/causes/0/text")
+                        .asText())
+                .contains("reasoning_effort")
+                .doesNotContain("llama-server");
+    }
+
+    @Test
+    void shouldTellNearlyEqualWeightsApartByTheirIdentifier() throws IOException {
+        Path rounded = folder.resolve("rounded");
+        Steel.ok("export", folder.resolve("random"), "--dtype=bfloat16", "--out", rounded);
+        Path nudged = PrintableModel.write(folder.resolve("nudged"), PrintableModel.LLAMA, 1);
+        byte[] weights = Files.readAllBytes(nudged.resolve("model.safetensors"));
+        // This changes the first weight by less than 1 %.
+        weights[
+                Long.BYTES
+                        + ByteBuffer.wrap(weights)
+                                .order(ByteOrder.LITTLE_ENDIAN)
+                                .getInt()
+                        + 2] ^= 1;
+        Files.write(nudged.resolve("model.safetensors"), weights);
+
+        assertThat(check(rounded, served(), "--served-model", "random")
+                        .path("same_weights_id")
+                        .asBoolean())
+                .isTrue();
+        assertThat(check(nudged, served(), "--served-model", "random")
+                        .at("/causes/0/text")
+                        .asText())
+                .contains("the identifier of other weights");
     }
 
     @Test

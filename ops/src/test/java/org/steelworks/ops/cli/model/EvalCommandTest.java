@@ -140,7 +140,7 @@ class EvalCommandTest {
         assertThat(eval("examples", "--reward", program.toString()).out()).contains("acc 0.5000", "reward 1.0000");
         Files.writeString(program, "#!/bin/sh\nsleep 100 >/dev/null & cat | while read -r line; do echo 1; done\n");
         assertThat(eval("examples", "--reward", program.toString()).err())
-                .containsOnlyOnce("warning: the replies of the reward program");
+                .containsOnlyOnce("is started again for each answer");
         Files.writeString(program, "#!/bin/sh\necho many\n");
         assertThat(eval("examples", "--reward", program.toString()).err())
                 .contains("which is not a number")

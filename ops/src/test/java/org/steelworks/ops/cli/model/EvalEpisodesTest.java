@@ -119,8 +119,9 @@ class EvalEpisodesTest {
 
     @Test
     void aFailingEnvironmentGivesNoScoreAndTheEvaluationResumes() throws IOException {
+        tasks = EpisodeFixtures.tasks(tasks, 9);
         server.setCapacity(2);
-        server.setFaults(message -> message.at("/data/task").asInt() == 4
+        server.setFaults(message -> message.at("/data/task").asInt() == 8
                 ? LoopbackEnvironment.Fault.BINARY
                 : LoopbackEnvironment.Fault.NONE);
 
@@ -134,11 +135,11 @@ class EvalEpisodesTest {
         int actions = server.actions();
         CliRun resumed = eval("out");
 
-        assertThat(resumed.err()).contains("4 samples were already done", "the game crashed");
-        assertThat(scores(resumed).get("acc").asDouble()).isEqualTo(0.6);
+        assertThat(resumed.err()).contains("8 samples were already done", "the game crashed");
+        assertThat(scores(resumed).get("acc").asDouble()).isEqualTo(5.0 / 9);
         assertThat(server.actions() - actions)
-                .as("the failed call, and the last episode")
-                .isEqualTo(1 + 2);
+                .as("the failed call, its repetition, and the last episode")
+                .isEqualTo(2 + 2);
     }
 
     @Test

@@ -141,7 +141,8 @@ class ExportEditsTest {
         Files.writeString(model.resolve("README.md"), "---\nlicense: mit\n---\n");
         Files.writeString(model.resolve("LICENSE"), "Anything.");
 
-        assertThat(export(model, "--average-with", other, "--average-with", model))
+        assertThat(refusal(model, "--average-with", other)).contains("doubtful", "--allow-doubtful");
+        assertThat(export(model, "--average-with", other, "--average-with", model, "--allow-doubtful"))
                 .contains("other is doubtful", "another licence");
 
         assertThat(out.resolve("README.md")).content().contains("license: mit", "\n- trust: doubtful", "\"other\"");
@@ -166,10 +167,16 @@ class ExportEditsTest {
     }
 
     @Test
-    void newTokensStartAsTheMeanOfTheirPieces() throws IOException {
-        String err = export(model, "--add-tokens", tokens("\uFEFFxq\r\n\nxq\nz\n<|im_end|>\n 北京\ncafé\n"));
+    void aTokenThatWouldDecodeToOtherTextIsRefused() throws IOException {
+        assertThat(refusal(model, "--add-tokens", tokens("xq\ncafé\n"))).contains("Remove their lines: \"café\"");
+        assertThat(out).doesNotExist();
+    }
 
-        assertThat(err).contains("vocabulary: \"xq\", \"z\", \"<|im_end|>\"", "generate them: \"café\"\n");
+    @Test
+    void newTokensStartAsTheMeanOfTheirPieces() throws IOException {
+        String err = export(model, "--add-tokens", tokens("\uFEFFxq\r\n\nxq\nz\n<|im_end|>\n 北京\ncafe\n"));
+
+        assertThat(err).contains("vocabulary: \"xq\", \"z\", \"<|im_end|>\"");
         try (Tokenizer tokenizer = Tokenizer.open(out)) {
             assertThat(tokenizer.encode("zxq 北京<|im_end|>")).containsExactly('z', 262, 263, 261);
             assertThat(tokenizer.decode(new int[] {262, 263}, true)).isEqualTo("xq 北京");

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.data.finetune.example.TemplateRule;
 import org.steelworks.data.finetune.example.ThinkingRule;
+import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.serve.ScriptedModel;
 import org.steelworks.ops.testkit.TinyModel;
@@ -298,6 +301,69 @@ class LlamaCppSystemTest {
                 .singleElement()
                 .satisfies(request ->
                         assertThat(request.at("/server/tool_calls").toString()).contains("get_weather", "Oslo"));
+    }
+
+    @Test
+    void shouldShowTheToolsThatWereTrainedWithATemplateThatLacksThem() throws IOException {
+        Path model = ScriptedModel.write(
+                folder.resolve("model"),
+                PrintableModel.CHAT_ML,
+                Set.of(),
+                List.of(
+                        "<tool_call>",
+                        "\n{\"name\": \"get_weather\", \"arguments\": {\"city\": \"Oslo\"}}\n",
+                        "</tool_call>"));
+        String row = """
+                {"tools": [{"type": "function", "function": {"name": "f"}}], "messages": [{"role": "user", "content": "N?"},\
+                 {"role": "assistant", "tool_calls": [{"function": {"name": "f", "arguments": {"n": "N?"}}}]}]}
+                """;
+        Path rows = Files.writeString(
+                folder.resolve("rows.jsonl"),
+                IntStream.range(0, 12).mapToObj(i -> row.replace("N?", i + "?")).collect(Collectors.joining()));
+        Path out = folder.resolve("tuned");
+        Steel.ok(
+                "finetune",
+                model,
+                "--data",
+                rows,
+                "--out",
+                out,
+                "--workers=1",
+                "--set=train.steps=1",
+                "--set=train.optimizer.lr=1e-9");
+
+        JsonNode report = check(out.resolve("model"), export(out.resolve("run")));
+
+        assertPassed(report);
+        assertThat(report.path("same_weights_id").asBoolean()).isTrue();
+        assertThat(report.path("requests"))
+                .filteredOn(request -> request.path("name").asText().equals("tool call"))
+                .singleElement()
+                .satisfies(request -> {
+                    assertThat(request.path("prompt").asText()).isEqualTo("same");
+                    assertThat(request.at("/server/tool_calls").toString()).contains("get_weather", "Oslo");
+                });
+    }
+
+    @Test
+    void shouldTellOllamaUsersThatGemma4sTemplateIsIgnored() throws IOException {
+        Path model = PrintableModel.write(folder.resolve("model"), GEMMA4 + ", \"num_hidden_layers\": 3", 1);
+        Files.writeString(
+                model.resolve(TEMPLATE_FILE),
+                TemplateRule.forTraining(
+                                "model",
+                                "Be kind.",
+                                Optional.of(new ChatTemplateText("test", PrintableModel.CHAT_ML, Map.of())))
+                        .orElseThrow()
+                        .text());
+
+        CliRun run = CliRun.of("export", model, "--format=gguf", "--out", folder.resolve("model.gguf"));
+
+        assertThat(run.out() + run.err()).contains("Ollama ignores this family's chat template", "think: false");
+        assertThat(folder.resolve("Modelfile"))
+                .content()
+                .contains("SYSTEM \"\"\"Be kind.\"\"\"")
+                .doesNotContain("TEMPLATE");
     }
 
     @ParameterizedTest

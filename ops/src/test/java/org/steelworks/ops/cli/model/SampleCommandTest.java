@@ -188,7 +188,7 @@ class SampleCommandTest {
         CliRun sample = sample(6);
 
         assertThat(sample.exitCode()).as(sample.err()).isZero();
-        assertThat(sample.err()).containsOnlyOnce("warning: the replies of the reward program");
+        assertThat(sample.err()).containsOnlyOnce("is started again for each answer");
     }
 
     @Test

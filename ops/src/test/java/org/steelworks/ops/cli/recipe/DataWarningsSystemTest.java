@@ -20,6 +20,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.Steel;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.run.finetune.QuantizationCheck;
 import org.steelworks.ops.run.finetune.SubmittedExamples;
@@ -72,6 +73,21 @@ class DataWarningsSystemTest {
                         text -> assertThat(text).contains("not used: hint", "hint: 200 rows, such as"));
         assertThat(reasons("examples")).isNotEmpty().noneMatch(text -> text.contains("warning"));
         assertThat(reasons("stopping")).doesNotContain("the run starts");
+    }
+
+    @Test
+    void shouldValidateOnlyQuestionsThatAreNotTrainedOn() throws IOException {
+        Files.writeString(folder.resolve("held-out.jsonl"), rows(198, 200, ""));
+        assertThat(Steel.expectFailure("train", recipe, "--dir", folder.resolve("refused")))
+                .contains("data.validation: every row starts with a question that is also trained on");
+
+        Files.writeString(folder.resolve("held-out.jsonl"), rows(198, 201, ""));
+        Steel.ok("train", recipe, "--dir", folder.resolve("shared"), "--workers=1");
+        Files.writeString(folder.resolve("held-out.jsonl"), rows(200, 201, ""));
+        Steel.ok("train", recipe, "--dir", folder.resolve("clean"), "--workers=1");
+
+        assertThat(Steel.metric(folder.resolve("shared"), 1, "validation_loss"))
+                .isEqualTo(Steel.metric(folder.resolve("clean"), 1, "validation_loss"));
     }
 
     private List<String> reasons(String type) throws IOException {

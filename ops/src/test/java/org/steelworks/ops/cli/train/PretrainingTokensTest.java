@@ -170,21 +170,24 @@ class PretrainingTokensTest {
     }
 
     @Test
-    void settingsThatDifferFromTheStartingModelGetAWarning() throws IOException {
+    void settingsThatDifferFromTheStartingModelAreRefused() throws IOException {
         Path model = corpus.model("model", config, tokenizer, List.of());
         edit(config, json -> json.put("rope_theta", 500_000));
-        assertThat(warnings("model.init=" + model)).contains("rope_theta is 500000.0 instead of 10000.0");
+        assertThat(refusal("model.init=" + model)).contains("rope_theta is 500000.0 instead of 10000.0", "a copy");
+
+        edit(model.resolve("config.json"), json -> json.put("rope_theta", 500_000));
+        assertThat(warnings("model.init=" + model)).doesNotContain("rope_theta");
     }
 
     @Test
-    void aWindowThatTheStartingModelLacksGetsAWarning() throws IOException {
+    void aWindowThatTheStartingModelLacksIsRefused() throws IOException {
         Path model = corpus.model("model", config, tokenizer, List.of());
         edit(
                 config,
                 json -> json.put("model_type", "mistral")
                         .put("sliding_window", 8)
                         .remove("architectures"));
-        assertThat(warnings("model.init=" + model)).contains("sliding_window is 8 instead of 0");
+        assertThat(refusal("model.init=" + model)).contains("sliding_window is 8 instead of 0");
     }
 
     @Test

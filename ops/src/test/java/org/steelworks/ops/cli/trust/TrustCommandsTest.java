@@ -85,7 +85,13 @@ class TrustCommandsTest {
         Path model = folder.resolve("exported");
         Path gguf = folder.resolve("model.gguf");
 
-        assertThat(steel("export", run, "--out", model, "--tokenizer", TinyModel.tokenizer())
+        assertThat(List.of(CliRun.of("export", run, "--out", model), CliRun.of("serve", run, "--port=0")))
+                .allSatisfy(refused -> {
+                    assertThat(refused.exitCode()).isEqualTo(1);
+                    assertThat(refused.err()).contains("may be wrong", "--allow-doubtful");
+                });
+        assertThat(model).doesNotExist();
+        assertThat(steel("export", run, "--out", model, "--tokenizer", TinyModel.tokenizer(), "--allow-doubtful")
                         .err())
                 .containsOnlyOnce("is doubtful");
         assertThat(model.resolve("README.md"))
@@ -93,7 +99,8 @@ class TrustCommandsTest {
                 .contains("- trust: doubtful", "after step 10")
                 .doesNotContain("n/w0");
         assertThat(steel("chat", model).err()).contains("is doubtful: its model card");
-        assertThat(steel("export", model, "--format", "gguf", "--out", gguf).err())
+        assertThat(steel("export", model, "--format", "gguf", "--out", gguf, "--allow-doubtful")
+                        .err())
                 .contains("is doubtful");
         // A GGUF key is followed by the type 8 for a string, in 4 bytes, and by the string's length, in 8 bytes.
         assertThat(gguf)
@@ -182,7 +189,9 @@ class TrustCommandsTest {
         Path aside = Files.move(checkpoint("step-00000020"), checkpoint("step-00000020.doubtful"));
 
         assertThat(steel("checkpoint", "ls", aside).err()).contains("is doubtful: a rollback");
-        assertThat(steel("export", aside, "--out", folder.resolve("o")).err()).contains("is doubtful: a rollback");
+        assertThat(steel("export", aside, "--out", folder.resolve("o"), "--allow-doubtful")
+                        .err())
+                .contains("is doubtful: a rollback");
         assertThat(steel("checkpoint", "ls", run).err()).isEmpty();
     }
 

@@ -26,7 +26,7 @@ class TrustSystemTest {
 
         CliRun train =
                 CliRun.of("train", recipe, "--dir", child, "--set", "model.init=" + parent, "--set", "train.steps=2");
-        CliRun export = CliRun.of("export", parent + "@12", "--out", dir.resolve("model"));
+        CliRun export = CliRun.of("export", parent + "@12", "--out", dir.resolve("model"), "--allow-doubtful");
         CliRun compare = CliRun.of("compare", parent, child);
 
         assertThat(List.of(train, export, compare)).allSatisfy(command -> {

@@ -59,7 +59,7 @@ class MirrorSafetyTest {
                 dir.resolve(name),
                 token.equals("local")
                         ? null
-                        : new JobOwner(/* name= */ token, 0, 0, /* token= */ name, !token.equals("admin")));
+                        : new JobOwner(/* name= */ token, 0, 0, /* token= */ "id-" + token, !token.equals("admin")));
     }
 
     private MirroredFolder mirroredRun(long... steps) throws IOException {

@@ -2,6 +2,7 @@ package org.steelworks.text.chat.template;
 
 import java.time.LocalDateTime;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.steelworks.text.chat.template.value.MarkedText;
 import org.steelworks.text.chat.template.value.RenderContext;
 import org.steelworks.text.chat.template.value.TextBuilder;
@@ -12,11 +13,13 @@ import org.steelworks.text.chat.template.value.Values;
  * renders the same text. Rendering always ends within a bounded number of steps. Immutable and thread-safe.
  */
 public final class JinjaTemplate {
+    private final String source;
     private final Statement root;
     private final int nesting;
     private final boolean usesTime;
 
-    private JinjaTemplate(Statement root, int nesting, boolean usesTime) {
+    private JinjaTemplate(String source, Statement root, int nesting, boolean usesTime) {
+        this.source = source;
         this.root = root;
         this.nesting = nesting;
         this.usesTime = usesTime;
@@ -32,7 +35,15 @@ public final class JinjaTemplate {
         Cursor cursor = new Cursor(Lexer.tokenize(template));
         ExpressionParser expressions = new ExpressionParser(cursor);
         Statement root = new StatementParser(cursor, expressions).parseTemplate();
-        return new JinjaTemplate(root, cursor.maxDepth(), expressions.postfix().usesTime());
+        return new JinjaTemplate(
+                template, root, cursor.maxDepth(), expressions.postfix().usesTime());
+    }
+
+    /** Whether the source has the name of a variable or field. */
+    public boolean references(String name) {
+        return Pattern.compile("\\b" + Pattern.quote(name) + "\\b")
+                .matcher(source)
+                .find();
     }
 
     /** Whether the output may depend on the current time. */
@@ -59,5 +70,13 @@ public final class JinjaTemplate {
         TextBuilder out = new TextBuilder(context);
         root.execute(scope.child(), out);
         return out.build();
+    }
+
+    /** Escapes text for a single-quoted Jinja string. */
+    public static String escaped(String text) {
+        return text.replace("\\", "\\\\")
+                .replace("'", "\\'")
+                .replace("\n", "\\n")
+                .replace("\r", "\\r");
     }
 }

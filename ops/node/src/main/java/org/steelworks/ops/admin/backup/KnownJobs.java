@@ -116,9 +116,10 @@ final class KnownJobs {
      * @param files the names of the backup's files
      * @param missed see {@link OmissionRule}
      */
-    List<Omission> omissions(Collection<String> files, Map<Path, String> missed) throws IOException {
+    List<Omission> omissions(Collection<String> files, Map<Path, String> missed, boolean requiresOutside)
+            throws IOException {
         Map<String, Long> now = facts.versions();
-        OmissionRule rule = new OmissionRule(files, missed);
+        OmissionRule rule = new OmissionRule(files, missed, requiresOutside);
         List<Omission> omissions = new ArrayList<>(unreadable);
         if (versions.isEmpty()) {
             omissions.add(new Omission(

@@ -42,10 +42,12 @@ public final class NodeBackup {
      * Writes a backup. The file appears atomically at the end.
      *
      * @param node the node's folder
+     * @param requiresOutside false if the operator saves the jobs' folders outside the node's separately
      * @return what the backup lacks
      * @throws IOException if the folder is not that of a control node, or a file cannot be read or written
      */
-    public static List<Omission> write(Path node, Path file, Progress progress) throws IOException {
+    public static List<Omission> write(Path node, Path file, boolean requiresOutside, Progress progress)
+            throws IOException {
         Path root = node.toRealPath();
         Path staging = file.resolveSibling(file.getFileName() + ".next");
         Path journalFile = NodeFolder.state(root).resolve(JOURNAL);
@@ -60,7 +62,7 @@ public final class NodeBackup {
             // Only the owner may read the backup, because it contains the tokens.
             Files.createFile(staging, PosixFilePermissions.asFileAttribute(PRIVATE));
             try {
-                List<Omission> omissions = pack(node, stopped ? journal : null, staging, progress);
+                List<Omission> omissions = pack(node, stopped ? journal : null, staging, requiresOutside, progress);
                 Disk.publish(staging, file);
                 return omissions;
             } catch (FileSystemException namesItsPath) {
@@ -96,7 +98,8 @@ public final class NodeBackup {
     }
 
     /** @param journal the locked H2 file of a stopped node, or null. The file of a running node cannot be copied */
-    private static List<Omission> pack(Path node, @Nullable FileChannel journal, Path staging, Progress progress)
+    private static List<Omission> pack(
+            Path node, @Nullable FileChannel journal, Path staging, boolean requiresOutside, Progress progress)
             throws IOException {
         Path root = node.toRealPath();
         BackupLayout layout = BackupLayout.of(root, root);
@@ -124,7 +127,7 @@ public final class NodeBackup {
             NodeWalk walk = new NodeWalk(layout, rule, excluded, journal == null, writer);
             walk.run();
             List<Omission> omissions = new ArrayList<>(walk.omissions());
-            omissions.addAll(jobs.omissions(BackupContents.files(writer.items()), walk.missed()));
+            omissions.addAll(jobs.omissions(BackupContents.files(writer.items()), walk.missed(), requiresOutside));
             writer.finish(new BackupContents(
                     node.toAbsolutePath().normalize().toString(),
                     layout.jobs().toString(),

@@ -283,7 +283,7 @@ public final class NodeRestore {
             omissions.addAll(archive.contents().get().omissions());
         } else {
             KnownJobs known = new KnownJobs(BackupLayout.of(origin.path(), staging), staging);
-            omissions.addAll(known.omissions(BackupContents.files(archive.items()), Map.of()));
+            omissions.addAll(known.omissions(BackupContents.files(archive.items()), Map.of(), false));
         }
     }
 

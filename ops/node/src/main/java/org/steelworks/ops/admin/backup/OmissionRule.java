@@ -17,13 +17,16 @@ import org.steelworks.checkpoint.format.Manifest;
 /** Decides whether a backup has a job wholly, in part or not at all. */
 final class OmissionRule {
     private final NavigableSet<String> files;
+    private final boolean requiresOutside;
     private final TreeMap<String, String> missed = new TreeMap<>();
 
     /**
      * @param files the names of the backup's files
      * @param missed the names of entries that the backup should have had, each with a clause that says why it has not
+     * @param requiresOutside whether a job's state outside the node's folders makes the backup incomplete
      */
-    OmissionRule(Collection<String> files, Map<Path, String> missed) {
+    OmissionRule(Collection<String> files, Map<Path, String> missed, boolean requiresOutside) {
+        this.requiresOutside = requiresOutside;
         this.files = new TreeSet<>(files);
         missed.forEach((name, why) -> this.missed.put(name + "/", why));
     }
@@ -35,8 +38,8 @@ final class OmissionRule {
             return List.of(new Omission(
                     omitted + "its folder " + job.dir()
                             + " is outside the node's folder and the folder of jobs, as with"
-                            + " --dir. Save it separately.",
-                    false));
+                            + " --dir." + advice(),
+                    requiresOutside));
         }
         for (Path folder = name; folder != null; folder = folder.getParent()) {
             if (missed.containsKey(folder + "/")) {
@@ -61,9 +64,15 @@ final class OmissionRule {
         }
         for (Path output : job.outputsOutside()) {
             omissions.add(new Omission(
-                    partial + "its recipe puts its output into " + output + ". Save that separately.", false));
+                    partial + "its recipe puts its output into " + output + "." + advice(), requiresOutside));
         }
         return omissions;
+    }
+
+    private String advice() {
+        return requiresOutside
+                ? " Delete the job, or save that folder separately and give --without-outside."
+                : " Save that folder separately.";
     }
 
     /** A user may delete a run's last checkpoint and keep a better one. A copy that is behind has a note beside it. */

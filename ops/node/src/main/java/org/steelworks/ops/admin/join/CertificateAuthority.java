@@ -11,6 +11,7 @@ import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.steelworks.core.node.MachineCertificate;
@@ -20,6 +21,9 @@ import org.steelworks.ops.admin.join.Certificates.Issuer;
 public final class CertificateAuthority {
     /** The file in the authority's folder that lists the addresses of the control nodes, one per line. */
     public static final String CONTROL_FILE = "control";
+
+    /** The file in the authority's folder that a browser may trust. */
+    private static final String BROWSER_FILE = "browser.pem";
 
     /** The key store in the authority's folder. */
     static final String KEY_FILE = "authority.p12";
@@ -127,6 +131,22 @@ public final class CertificateAuthority {
             return new CertificateAuthority(key, renewed, dataKey);
         } catch (GeneralSecurityException e) {
             throw new IOException("the authority in " + folder + " cannot be renewed: " + e.getMessage(), e);
+        }
+    }
+
+    /** Writes a certificate that vouches only for the control nodes whose join files are in the folder, and returns its file. */
+    public Path writeForBrowsers(Path folder) throws IOException {
+        List<String> hosts = new ArrayList<>();
+        for (Path file : Renewal.joinFiles(folder)) {
+            JoinBundle bundle = JoinBundle.read(file);
+            if (bundle.roles().contains("control") && isIssuerOf(bundle)) {
+                hosts.addAll(JoinKeys.of(bundle).hosts());
+            }
+        }
+        try {
+            return Files.writeString(folder.resolve(BROWSER_FILE), JoinKeys.pem(Certificates.rootFor(issuer(), hosts)));
+        } catch (GeneralSecurityException e) {
+            throw new IOException(BROWSER_FILE + " cannot be made: " + e.getMessage(), e);
         }
     }
 

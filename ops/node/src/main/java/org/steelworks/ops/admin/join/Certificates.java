@@ -18,6 +18,7 @@ import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Date;
 import java.util.List;
@@ -29,8 +30,11 @@ import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.GeneralSubtree;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.NameConstraints;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
@@ -60,22 +64,42 @@ final class Certificates {
 
     /** Creates the self-signed certificate of a cluster's root CA. */
     static X509Certificate root(Issuer issuer) throws GeneralSecurityException, IOException {
-        return authority(issuer, issuer.name(), issuer.keys().getPublic(), new BasicConstraints(true));
+        return signed(authority(issuer, issuer.name(), issuer.keys().getPublic(), new BasicConstraints(true)), issuer);
+    }
+
+    /** Creates a form of the root certificate that vouches only for these DNS names and IP addresses. */
+    static X509Certificate rootFor(Issuer issuer, List<String> hosts) throws GeneralSecurityException, IOException {
+        List<GeneralName> permitted = new ArrayList<>();
+        for (String host : hosts) {
+            boolean isAddress = alternativeName(host).getTagNo() == GeneralName.iPAddress;
+            permitted.add(
+                    isAddress
+                            ? new GeneralName(GeneralName.iPAddress, host + (host.contains(":") ? "/128" : "/32"))
+                            : alternativeName(host));
+        }
+        // A kind of name that the list lacks would be unlimited.
+        permitted.add(new GeneralName(GeneralName.dNSName, "invalid"));
+        permitted.add(new GeneralName(GeneralName.iPAddress, "0.0.0.0/32"));
+        GeneralSubtree[] subtrees = permitted.stream().map(GeneralSubtree::new).toArray(GeneralSubtree[]::new);
+        return signed(
+                authority(issuer, issuer.name(), issuer.keys().getPublic(), new BasicConstraints(0))
+                        .addExtension(Extension.nameConstraints, true, new NameConstraints(subtrees, null)),
+                issuer);
     }
 
     /** Creates an intermediate CA certificate with path length 0, so that it can sign only machine certificates. */
     static X509Certificate intermediate(Issuer issuer, X500Name subject, PublicKey key)
             throws GeneralSecurityException, IOException {
-        return authority(issuer, subject, key, new BasicConstraints(0));
+        return signed(authority(issuer, subject, key, new BasicConstraints(0)), issuer);
     }
 
-    private static X509Certificate authority(
+    private static JcaX509v3CertificateBuilder authority(
             Issuer issuer, X500Name subject, PublicKey key, BasicConstraints constraints)
             throws GeneralSecurityException, IOException {
         JcaX509v3CertificateBuilder builder = builder(issuer, subject, key, Instant.now());
         builder.addExtension(Extension.basicConstraints, true, constraints);
         builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
-        return signed(builder, issuer);
+        return builder;
     }
 
     /** Creates the certificate for the machine with these DNS names or IP addresses. */
@@ -120,7 +144,7 @@ final class Certificates {
         return builder;
     }
 
-    private static X509Certificate signed(JcaX509v3CertificateBuilder builder, Issuer issuer)
+    private static X509Certificate signed(X509v3CertificateBuilder builder, Issuer issuer)
             throws GeneralSecurityException {
         try {
             return new JcaX509CertificateConverter()

@@ -89,9 +89,13 @@ public final class JoinKeys {
 
     /** Returns the authority's public certificate in PEM format, for HTTPS clients. */
     String authority() throws IOException {
+        return pem(authority);
+    }
+
+    static String pem(X509Certificate certificate) throws IOException {
         try {
             return "-----BEGIN CERTIFICATE-----\n"
-                    + Base64.getMimeEncoder(PEM_LINE_LENGTH, new byte[] {'\n'}).encodeToString(authority.getEncoded())
+                    + Base64.getMimeEncoder(PEM_LINE_LENGTH, new byte[] {'\n'}).encodeToString(certificate.getEncoded())
                     + "\n-----END CERTIFICATE-----\n";
         } catch (CertificateEncodingException e) {
             throw new IOException("the authority's certificate cannot be written: " + e.getMessage(), e);

@@ -46,6 +46,7 @@ public final class Renewal {
                             JoinKeys.of(old).hosts().toArray(String[]::new))
                     .write(entry.getKey());
         }
+        renewed.writeForBrowsers(folder);
         return List.copyOf(bundles.keySet());
     }
 

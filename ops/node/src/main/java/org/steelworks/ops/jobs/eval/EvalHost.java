@@ -270,6 +270,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
                     slot,
                     state.assignment.confined(),
                     log,
+                    EvalProcess.SILENCE_LIMIT,
                     line -> self.tell(new OutputLine(name, line)),
                     exitReason -> self.tell(new Exited(name, slot, exitReason)));
         } catch (IOException e) {

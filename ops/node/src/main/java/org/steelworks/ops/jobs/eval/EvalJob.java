@@ -272,6 +272,7 @@ public final class EvalJob extends ProcessPoolJob {
                 0,
                 request.confined(),
                 request.dir().resolve("evaluation.log"),
+                EvalProcess.SILENCE_LIMIT,
                 line -> self.tell(new OutputLine(line)),
                 exitReason -> self.tell(new Exited(exitReason)));
     }

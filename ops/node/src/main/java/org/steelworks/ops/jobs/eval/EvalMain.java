@@ -12,9 +12,11 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Daemons;
@@ -52,6 +54,10 @@ public final class EvalMain {
     static final String SAMPLE_PREFIX = "sample ";
     static final String FAILURE_PREFIX = "failure ";
     static final String RESULTS_PREFIX = "published ";
+    /** The whole line of a process that makes progress or waits for a request. */
+    static final String ALIVE = "alive";
+
+    static final Duration ALIVE_INTERVAL = Duration.ofSeconds(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(EvalMain.class);
 
@@ -84,6 +90,7 @@ public final class EvalMain {
 
     private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
     private final PrintStream replies;
+    private volatile boolean awaitsRequest;
 
     private EvalMain(PrintStream replies) {
         this.replies = replies;
@@ -99,22 +106,22 @@ public final class EvalMain {
 
     private int run() {
         Daemons.start("steel-orders", this::readStdin);
+        Daemons.start("steel-alive", this::reportProgress);
         try {
             Begin begin = JSON.readValue(lines.take(), Begin.class);
             Optional<ReferenceWork> reference = ReferenceWork.parse(begin.recipe());
             if (reference.isPresent()) {
-                reference.get().serve(() -> JSON.readValue(lines.take(), SampleRequest.class), this::send);
+                reference.get().serve(this::nextRequest, this::send);
                 return 0;
             }
             Optional<ReportWork> runReport = ReportWork.parse(begin.recipe());
             if (runReport.isPresent()) {
-                runReport.get().serve(() -> JSON.readValue(lines.take(), SampleRequest.class), this::send);
+                runReport.get().serve(this::nextRequest, this::send);
                 return 0;
             }
             Recipe run = begin.run();
             if (run.spec().kind() == RunKind.VERIFY) {
-                VerifyWork.serve(
-                        run.verification(), () -> JSON.readValue(lines.take(), SampleRequest.class), this::send);
+                VerifyWork.serve(run.verification(), this::nextRequest, this::send);
             } else if (begin.publish() != 0) {
                 EvalSpec spec = spec(run, Path.of(begin.out()));
                 ScoredChapters chapters = ScoredChapters.read(spec.model());
@@ -132,6 +139,23 @@ public final class EvalMain {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return 1;
+        }
+    }
+
+    private SampleRequest nextRequest() throws IOException, InterruptedException {
+        awaitsRequest = true;
+        String line = lines.take();
+        awaitsRequest = false;
+        return JSON.readValue(line, SampleRequest.class);
+    }
+
+    private void reportProgress() {
+        ProcessActivity activity = new ProcessActivity();
+        while (true) {
+            LockSupport.parkNanos(ALIVE_INTERVAL.toNanos());
+            if (awaitsRequest || activity.hasProgressed()) {
+                send(ALIVE);
+            }
         }
     }
 
@@ -156,7 +180,7 @@ public final class EvalMain {
                         .toJson());
         try {
             while (true) {
-                SampleRequest request = JSON.readValue(lines.take(), SampleRequest.class);
+                SampleRequest request = nextRequest();
                 evaluation.compute(
                         request.task(),
                         request.from(),

@@ -6,7 +6,10 @@ import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.io.Daemons;
@@ -15,11 +18,21 @@ import org.steelworks.core.io.NodeTokens;
 import org.steelworks.ops.platform.machine.CudaDevices;
 import org.steelworks.ops.platform.machine.WorkerJvm;
 
-/** A child process that runs {@link EvalMain} and exits with this process. Writing to it may block briefly. */
+/**
+ * A child process that runs {@link EvalMain} and exits with this process. It is killed if it hangs. Writing to it may block
+ * briefly.
+ */
 final class EvalProcess {
+    /** The time without progress after which a process counts as hung. It is that of a worker whose device spins. */
+    static final Duration SILENCE_LIMIT = Duration.ofMinutes(5);
+
+    private static final String HUNG = "its process hung and was killed";
+
     private final ChildProcess process;
 
     private final OutputStream stdin;
+    private final AtomicLong silentIntervals = new AtomicLong();
+    private volatile boolean isHung;
 
     private EvalProcess(ChildProcess process) {
         this.process = process;
@@ -41,6 +54,7 @@ final class EvalProcess {
             int slot,
             boolean withoutAccessTokens,
             Path log,
+            Duration silenceLimit,
             Consumer<String> onLine,
             Consumer<String> onExit)
             throws IOException {
@@ -59,6 +73,7 @@ final class EvalProcess {
         builder.redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()));
         EvalProcess started = new EvalProcess(ChildProcess.start(builder));
         Daemons.start("steel-evaluation", () -> started.readStdout(log, onLine, onExit));
+        Daemons.start("steel-evaluation-watch", () -> started.killWhenSilent(silenceLimit));
         started.send(EvalMain.line(begin));
         return started;
     }
@@ -67,12 +82,27 @@ final class EvalProcess {
         try (BufferedReader lines =
                 new BufferedReader(new InputStreamReader(process.stdout(), StandardCharsets.UTF_8))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                onLine.accept(line);
+                silentIntervals.set(0);
+                if (!line.equals(EvalMain.ALIVE)) {
+                    onLine.accept(line);
+                }
             }
-            onExit.accept("its process ended with code " + process.waitFor() + ", see " + log);
+            onExit.accept((isHung ? HUNG : "its process ended with code " + process.waitFor()) + ", see " + log);
         } catch (IOException e) {
             process.kill();
-            onExit.accept("the output of its process cannot be read: " + e.getMessage());
+            onExit.accept(
+                    isHung ? HUNG + ", see " + log : "the output of its process cannot be read: " + e.getMessage());
+        }
+    }
+
+    /** Counts intervals instead of reading a clock, so that a pause of the whole machine kills nothing. */
+    private void killWhenSilent(Duration limit) {
+        while (process.isAlive()) {
+            LockSupport.parkNanos(EvalMain.ALIVE_INTERVAL.toNanos());
+            if (silentIntervals.incrementAndGet() > limit.dividedBy(EvalMain.ALIVE_INTERVAL)) {
+                isHung = true;
+                process.kill();
+            }
         }
     }
 

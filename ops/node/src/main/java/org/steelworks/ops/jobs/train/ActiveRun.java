@@ -1,5 +1,6 @@
 package org.steelworks.ops.jobs.train;
 
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.reason.Reason;
@@ -19,7 +20,17 @@ record ActiveRun(
         RunDataState data,
         RunFiles files,
         FailoverFeed feed,
-        ActorRef<RunCoordinator.Command> coordinator) {
+        ActorRef<RunCoordinator.Command> coordinator,
+        Consumer<ShardScrubber.Command> scrubber) {
+    void onFeedWaits(boolean waits) {
+        scrubber.accept(new ShardScrubber.Feed(!waits));
+    }
+
+    void onFeedFailed(String reason) {
+        feed.failed(reason);
+        onFeedWaits(true);
+    }
+
     void onFeedMoved(RunFeeder.Source source) {
         feed.switchSource(source);
         stopIfDamaged(
@@ -32,7 +43,7 @@ record ActiveRun(
             stopIfDamaged(damaged.damage().message(), shards -> shards.recordDamage(damaged.node(), damaged.damage()));
         } else {
             // a fork is still replaying, and compares each step with the ledger
-            feed.failed(damaged.damage().message());
+            onFeedFailed(damaged.damage().message());
         }
     }
 
@@ -44,6 +55,8 @@ record ActiveRun(
                 .thenAccept(cause -> {
                     if (!cause.isEmpty()) {
                         coordinator.tell(new RunCoordinator.ShardDamaged(cause));
+                        // The coordinator must hear of the damage before it hears of the last checkpoint.
+                        onFeedWaits(true);
                     }
                 });
     }

@@ -1,6 +1,7 @@
 package org.steelworks.ops.jobs.train;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -80,6 +81,7 @@ final class RunAssembly {
         if (opened.spec().train().device() == TrainSpec.Device.CUDA) {
             files.recordLoadFrom(node.gpus());
         }
+        Consumer<ShardScrubber.Command> shardScrubber = startShardScrubber();
         opened.inputChanges().forEach(files::event);
         ActorRef<RunUpdate> updates = mirror.startMirroring(files, context, stopRun);
         ActorRef<RunCoordinator.Command> coordinator = context.spawn(
@@ -102,17 +104,17 @@ final class RunAssembly {
                 DispatcherSelector.blocking());
         context.watch(coordinator);
         start.onCoordinator(command -> coordinator.tell(new RunCoordinator.SchedulerCommand(command)));
-        startScrubbers();
+        startCheckpointScrubber();
         opened.findings().forEach(files::event);
         startFilesHost();
-        return new ActiveRun(opened.spec(), opened.data(), files, feed, coordinator);
+        return new ActiveRun(opened.spec(), opened.data(), files, feed, coordinator, shardScrubber);
     }
 
     void closeFiles() {
         var _ = files.close();
     }
 
-    private void startScrubbers() {
+    private void startCheckpointScrubber() {
         context.spawn(
                 Scrubber.create(
                         folder.checkpoints(),
@@ -122,10 +124,22 @@ final class RunAssembly {
                                 RunNotice.of(RunNotice.Type.CHECKPOINT_FAILED, 0, "", fault.step(), fault.reason()))),
                 "scrubber",
                 DispatcherSelector.blocking());
+    }
+
+    private Consumer<ShardScrubber.Command> startShardScrubber() {
         long checkRate =
                 TrainingSettings.shardCheckRate(context.getSystem().settings().config());
-        context.spawn(
+        if (checkRate == 0) {
+            return _ -> {};
+        }
+        ActorRef<ShardScrubber.Command> scrubber = context.spawn(
                 ShardScrubber.create(files, feed.feeder(), opened.data().sampleBytes(), checkRate), "shard-scrubber");
+        files.checkShardsAtEnd(() -> {
+            CompletableFuture<Void> done = new CompletableFuture<>();
+            scrubber.tell(new ShardScrubber.Finish(done));
+            return done;
+        });
+        return scrubber::tell;
     }
 
     private void startFilesHost() {

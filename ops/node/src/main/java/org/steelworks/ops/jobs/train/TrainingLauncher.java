@@ -148,6 +148,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         if (report instanceof RunFeeder.Waiting waits) {
             report(new RunUpdate.Waiting(waits.reason()));
             start.onFeedMissing(!waits.reason().isEmpty());
+            phase.onFeedWaits(!waits.reason().isEmpty());
         } else {
             phase.onFeederReport(report);
         }
@@ -225,6 +226,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         }
 
         void onSlots(RunCommand.Slots slots) {}
+
+        void onFeedWaits(boolean waits) {}
 
         void onFeederReport(RunFeeder.Report report) {
             if (report instanceof RunFeeder.Failed failed) {
@@ -358,11 +361,16 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         }
 
         @Override
+        void onFeedWaits(boolean waits) {
+            run.onFeedWaits(waits);
+        }
+
+        @Override
         void onFeederReport(RunFeeder.Report report) {
             switch (report) {
                 case RunFeeder.FailedOver moved -> run.onFeedMoved(moved.source());
                 case RunFeeder.Damaged damaged -> run.onDamage(damaged);
-                case RunFeeder.Failed failed -> run.feed().failed(failed.reason());
+                case RunFeeder.Failed failed -> run.onFeedFailed(failed.reason());
                 default -> changes.onOfferAnswered(report);
             }
         }

@@ -56,6 +56,7 @@ import org.steelworks.ops.node.http.Router;
 import org.steelworks.ops.node.http.RunCurves;
 import org.steelworks.ops.node.http.ShownRecipe;
 import org.steelworks.ops.node.http.Tokens;
+import org.steelworks.ops.node.http.Visibility;
 import org.steelworks.ops.node.metrics.OperatorTables;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.ClusterStateSource;
@@ -222,20 +223,24 @@ public final class Dashboard {
         return fields;
     }
 
+    private CompletionStage<ClusterSnapshot> snapshot(Call call) {
+        return state.snapshot().thenApply(Visibility.of(call)::shown);
+    }
+
     private CompletionStage<HttpResponse> overview(Call call) {
-        return state.snapshot()
+        return snapshot(call)
                 .thenApply(snapshot ->
                         page(call, 200, OverviewPage.render(Language.of(call), snapshot, PageRequest.of(call))));
     }
 
     private CompletionStage<HttpResponse> cluster(Call call) {
-        return state.snapshot()
+        return snapshot(call)
                 .thenApply(snapshot ->
                         page(call, 200, ClusterPage.render(Language.of(call), snapshot, PageRequest.of(call))));
     }
 
     private CompletionStage<HttpResponse> run(Call call) {
-        return state.snapshot().thenCompose(snapshot -> {
+        return snapshot(call).thenCompose(snapshot -> {
             JobView job = findJob(snapshot, call);
             return history.withInputAccess(call, job)
                     .thenComposeAsync(checked -> run(checked, snapshot, job), blockingExecutor);
@@ -279,7 +284,9 @@ public final class Dashboard {
             Optional<ReportSection.Shown> report,
             ShownRecipe recipe) {
         Language language = Language.of(call);
-        List<RunEvent> events = runEvents.of(job, snapshot);
+        List<RunEvent> events = Visibility.of(call).isOpen(job)
+                ? runEvents.of(job, snapshot)
+                : runEvents.withoutFreeText(job, snapshot);
         PageRequest request = PageRequest.of(call);
         return switch (RunKind.ofJob(job.kind())) {
             case EVAL -> RunPage.renderEvaluation(language, job, snapshot, events, scores(job), request);
@@ -301,7 +308,8 @@ public final class Dashboard {
     }
 
     private CompletionStage<HttpResponse> compare(Call call) {
-        return state.snapshot()
+        return snapshot(call)
+                .thenCompose(snapshot -> requireQuestions(call, snapshot))
                 .thenApplyAsync(
                         snapshot -> {
                             JobView job = findJob(snapshot, call);
@@ -322,8 +330,23 @@ public final class Dashboard {
                         blockingExecutor);
     }
 
+    /** A comparison of two evaluations shows their questions and answers. */
+    private CompletionStage<ClusterSnapshot> requireQuestions(Call call, ClusterSnapshot snapshot) {
+        JobView job = findJob(snapshot, call);
+        String otherId = ComparisonPage.isEvaluation(job)
+                ? ComparisonOptions.of(call.query()).otherJobId()
+                : "";
+        return snapshot.jobs().stream()
+                .filter(other -> other.id().value().equals(otherId))
+                .findFirst()
+                .map(other -> history.requireReadable(call, job)
+                        .thenCompose(_ -> history.requireReadable(call, other))
+                        .thenApply(_ -> snapshot))
+                .orElse(CompletableFuture.completedFuture(snapshot));
+    }
+
     private CompletionStage<HttpResponse> group(Call call) {
-        return state.snapshot().thenCompose(snapshot -> {
+        return snapshot(call).thenCompose(snapshot -> {
             String group = findJob(snapshot, call).group();
             if (group == null) {
                 throw ErrorCode.NO_SUCH_ROUTE.exception(

@@ -6,6 +6,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -72,14 +73,14 @@ public final class ApiRoutes {
         endpoints.addAll(history.endpoints());
         endpoints.addAll(new DataRoutes(jobs, accessGuard).endpoints());
         endpoints.addAll(new UploadRoutes(uploads, tokens, accessGuard).endpoints());
-        endpoints.addAll(new RunRoutes(jobs, system).endpoints());
+        endpoints.addAll(new RunRoutes(jobs, history, system).endpoints());
         endpoints.addAll(new ResultRoutes(jobs, curves, blocking).endpoints());
         endpoints.add(new CurvesRoute(jobs, curves, blocking).endpoint());
         endpoints.add(new UsageRoute(jobs, Clock.systemUTC()).endpoint());
         endpoints.addAll(new WorkerRoutes(system, state, scheduler).endpoints());
         endpoints.add(new AlertRoute(jobs, state, Clock.systemUTC()).endpoint());
-        endpoints.addAll(new TokenRoutes(tokens, blocking).endpoints());
-        endpoints.add(Endpoint.get("/api/v1/status", Role.VIEWER, call -> status()));
+        endpoints.addAll(new TokenRoutes(tokens, new RevokedJobs(jobs), blocking).endpoints());
+        endpoints.add(Endpoint.get("/api/v1/status", Role.VIEWER, this::status));
         endpoints.add(Endpoint.get("/api/v1/actors", Role.VIEWER, call -> actors()));
         endpoints.add(Endpoint.get(
                 "/api/v1/actors/tree",
@@ -110,8 +111,10 @@ public final class ApiRoutes {
         return CompletableFuture.completedFuture(response);
     }
 
-    private CompletionStage<HttpResponse> status() {
-        return state.snapshot().thenApply(snapshot -> Responses.json(200, StatusJson.status(snapshot)));
+    private CompletionStage<HttpResponse> status(Call call) {
+        return state.snapshot()
+                .thenApply(snapshot -> Responses.json(
+                        200, StatusJson.status(Visibility.of(call).shown(snapshot))));
     }
 
     private CompletionStage<HttpResponse> actors() {
@@ -126,7 +129,10 @@ public final class ApiRoutes {
                 return EventStream.of(
                         EventStream.coalesced(state.changes(after), Duration.ofMillis(intervalMs), openPages));
             }
+            Visibility visibility = Visibility.of(call);
+            Set<String> open = visibility.openJobs(snapshot);
             return EventStream.of(state.changes(after)
+                    .map(change -> visibility.shown(change, open))
                     .map(change -> new EventStream.Event(
                             change.id(),
                             change.subject().eventName(),

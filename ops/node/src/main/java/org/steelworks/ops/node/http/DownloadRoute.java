@@ -110,7 +110,10 @@ public final class DownloadRoute {
                 throw invalid("file", "Give it only with format=gguf");
             }
             return new Form(
-                    "best".equals(call.query().get("step")), adapter.equals("true"), isGguf ? gguf(call) : null);
+                    "best".equals(call.query().get("step")),
+                    adapter.equals("true"),
+                    isGguf ? gguf(call) : null,
+                    "true".equals(call.query().get("allow_doubtful")));
         }
 
         private static Gguf gguf(Call call) {
@@ -169,7 +172,7 @@ public final class DownloadRoute {
             throw JsonBody.malformed(
                     "job " + job.id() + " is of kind " + job.kind() + " and has no checkpoints", "Give no step");
         }
-        if (!query.form().equals(Form.DEFAULT) && !job.trains()) {
+        if (query.form().hasChoices() && !job.trains()) {
             throw JsonBody.malformed(
                     "job " + job.id() + " is of kind " + job.kind()
                             + ", and only a training job has a best step, an adapter or a GGUF file",
@@ -205,7 +208,7 @@ public final class DownloadRoute {
                     "the control node that runs the jobs has an earlier release, which serves only the newest checkpoint",
                     "Upgrade that node, or give no step");
         }
-        if (!query.form().equals(Form.DEFAULT) && !archive.followsForm()) {
+        if (query.form().hasChoices() && !archive.followsForm()) {
             throw ErrorCode.NOT_DOWNLOADABLE.exception(
                     "the control node that runs the jobs has an earlier release, which serves no best step, adapter or GGUF file",
                     "Upgrade that node, or download without these choices");

@@ -27,6 +27,7 @@ import org.steelworks.core.io.Futures;
 import org.steelworks.core.io.LruMap;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.http.Responses;
 import org.steelworks.ops.run.finetune.TuningRun;
@@ -270,6 +271,31 @@ public final class HistoryRoutes {
                     LOG.debug("The completions of job {} are hidden from '{}'", job.id(), caller.name(), failure);
                     return false;
                 });
+    }
+
+    /** Whether the caller may read a job's log and events, which can quote its data. False if the check fails. */
+    public CompletionStage<Boolean> mayReadData(Call call, JobView job) {
+        if (Visibility.of(call).isOpen(job) || !call.principal().role().includes(Role.SUBMITTER)) {
+            return CompletableFuture.completedFuture(Visibility.of(call).isOpen(job));
+        }
+        return requireDataAccess(call, job, List.of(Path.of(job.dir())))
+                .exceptionallyCompose(failure -> RunKind.ofJob(job.kind()) == RunKind.PRETRAIN
+                        ? requireDataAccess(call, job)
+                        : CompletableFuture.failedFuture(failure))
+                .handle((allowed, failure) -> failure == null);
+    }
+
+    /** Returns the job, and fails unless the caller {@link #mayReadData may read its data}. */
+    public CompletionStage<JobView> requireReadable(Call call, JobView job) {
+        return mayReadData(call, job).thenApply(isAllowed -> {
+            if (!isAllowed) {
+                throw ErrorCode.FORBIDDEN.exception(
+                        "the token '" + call.principal().name() + "' may not read the data of job " + job.id()
+                                + ", which its log, events and answers can quote",
+                        "Use the token that submitted it, or an administrator's");
+            }
+            return job;
+        });
     }
 
     /** Returns a job's {@link RecipeColumns#valuesOf recipe values}. They are cached, because a live page asks often. */

@@ -47,12 +47,18 @@ record JobList(JobClient jobs) {
                         ? CompletableFuture.completedFuture(true)
                         : jobs.job(cursor).handle((job, failure) -> failure == null);
         return schedulerCanPage.thenCompose(useScheduler -> useScheduler
-                ? jobs.page(cursor, limit).thenApply(page -> response(page.jobs(), page.next(), baseQuery))
-                : jobs.all().thenApply(all -> filteredPage(all, cursor, newestFirst, states, limit, baseQuery)));
+                ? jobs.page(cursor, limit).thenApply(page -> response(call, page.jobs(), page.next(), baseQuery))
+                : jobs.all().thenApply(all -> filteredPage(call, all, cursor, newestFirst, states, limit, baseQuery)));
     }
 
     private static HttpResponse filteredPage(
-            List<JobView> all, JobId cursor, boolean newestFirst, Set<JobState> states, int limit, String query) {
+            Call call,
+            List<JobView> all,
+            JobId cursor,
+            boolean newestFirst,
+            Set<JobState> states,
+            int limit,
+            String query) {
         long from = cursor == null ? 0 : submissionNumber(cursor);
         List<JobView> matching = new ArrayList<>(all.stream()
                 .filter(job -> from == 0
@@ -66,7 +72,7 @@ record JobList(JobClient jobs) {
         String next = page.size() == matching.size()
                 ? null
                 : page.get(page.size() - 1).id().value();
-        return response(page, next, query);
+        return response(call, page, next, query);
     }
 
     /** Returns the submission number at the end of an id, or 0 if there is none. */
@@ -93,10 +99,10 @@ record JobList(JobClient jobs) {
         return states;
     }
 
-    private static HttpResponse response(List<JobView> page, String next, String query) {
+    private static HttpResponse response(Call call, List<JobView> page, String next, String query) {
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         ArrayNode list = body.putArray("jobs");
-        page.forEach(job -> list.add(StatusJson.job(job)));
+        page.forEach(job -> list.add(StatusJson.job(Visibility.of(call).shown(job))));
         body.put("next", next);
         HttpResponse response = Responses.json(200, body);
         return next == null

@@ -44,7 +44,15 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, AccessGuard accessGuard, Ex
     private CompletionStage<HttpResponse> get(Call call) {
         return jobs.job(call.job())
                 .thenApplyAsync(
-                        job -> Responses.json(200, withVerdicts(job, withScores(job, StatusJson.job(job)))), blocking);
+                        job -> Responses.json(
+                                200,
+                                withVerdicts(
+                                        job,
+                                        withScores(
+                                                job,
+                                                StatusJson.job(
+                                                        Visibility.of(call).shown(job))))),
+                        blocking);
     }
 
     /** Adds an evaluation's scores, if any. Results that are still being written appear in a later response. */
@@ -99,7 +107,9 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, AccessGuard accessGuard, Ex
                             Function<ActorRef<JobAnswer>, JobScheduler.Command> delete =
                                     replyTo -> new JobScheduler.Delete(call.job(), files, replyTo);
                             return (files ? jobs.ask(delete, JobClient.WALK_TIMEOUT) : jobs.ask(delete))
-                                    .thenApply(answer -> Responses.json(200, StatusJson.job(job)));
+                                    .thenApply(answer -> Responses.json(
+                                            200,
+                                            StatusJson.job(Visibility.of(call).shown(job))));
                         },
                         blocking);
     }
@@ -117,12 +127,12 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, AccessGuard accessGuard, Ex
 
     private CompletionStage<HttpResponse> changeOwn(
             Call call, Function<ActorRef<JobAnswer>, JobScheduler.Command> command) {
-        return limits(call) == null ? change(command) : ownJob(call).thenCompose(job -> change(command));
+        return limits(call) == null ? change(call, command) : ownJob(call).thenCompose(job -> change(call, command));
     }
 
     private CompletionStage<HttpResponse> exempt(Call call) {
         boolean exempt = JsonBody.of(call).flag("exempt", null);
-        return change(replyTo -> new JobScheduler.Exempt(call.job(), exempt, replyTo));
+        return change(call, replyTo -> new JobScheduler.Exempt(call.job(), exempt, replyTo));
     }
 
     private CompletionStage<HttpResponse> stop(Call call) {
@@ -140,7 +150,7 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, AccessGuard accessGuard, Ex
     private CompletionStage<HttpResponse> priority(Call call) {
         int priority = JsonBody.of(call).integer("priority");
         accessGuard.requirePriority(call, priority);
-        return change(replyTo -> new JobScheduler.SetPriority(call.job(), priority, replyTo));
+        return change(call, replyTo -> new JobScheduler.SetPriority(call.job(), priority, replyTo));
     }
 
     private CompletionStage<HttpResponse> scale(Call call) {
@@ -148,8 +158,10 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, AccessGuard accessGuard, Ex
         return changeOwn(call, replyTo -> new JobScheduler.Scale(call.job(), workers, limits(call), replyTo));
     }
 
-    private CompletionStage<HttpResponse> change(Function<ActorRef<JobAnswer>, JobScheduler.Command> command) {
+    private CompletionStage<HttpResponse> change(
+            Call call, Function<ActorRef<JobAnswer>, JobScheduler.Command> command) {
         return jobs.ask(command)
-                .thenApply(answer -> Responses.json(202, StatusJson.job(((JobAnswer.Accepted) answer).job())));
+                .thenApply(answer -> Responses.json(
+                        202, StatusJson.job(Visibility.of(call).shown(((JobAnswer.Accepted) answer).job()))));
     }
 }

@@ -23,6 +23,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.javadsl.Source;
+import org.steelworks.core.job.JobView;
 import org.steelworks.ops.platform.http.Responses;
 
 /** Routes that serve a run's log and events. */
@@ -32,12 +33,12 @@ final class RunRoutes {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
     private final JobClient jobs;
-
+    private final HistoryRoutes history;
     private final Executor blockingExecutor;
 
-    RunRoutes(JobClient jobs, ActorSystem<?> system) {
+    RunRoutes(JobClient jobs, HistoryRoutes history, ActorSystem<?> system) {
         this.jobs = jobs;
-
+        this.history = history;
         this.blockingExecutor = system.dispatchers().lookup(DispatcherSelector.blocking());
     }
 
@@ -47,6 +48,10 @@ final class RunRoutes {
                 Endpoint.get("/api/v1/jobs/{id}/events", Role.VIEWER, this::events));
     }
 
+    private CompletionStage<JobView> readable(Call call) {
+        return jobs.job(call.job()).thenCompose(job -> history.requireReadable(call, job));
+    }
+
     private CompletionStage<HttpResponse> logs(Call call) {
         long offset = call.longQueryParameter("offset", 0, 0, Long.MAX_VALUE);
         if (call.header("Accept").orElse("").contains("text/event-stream")
@@ -54,7 +59,7 @@ final class RunRoutes {
             return follow(call, EventStream.lastEventId(call, offset));
         }
         int limit = (int) call.longQueryParameter("limit", LOG_LIMIT, 1, LOG_LIMIT);
-        return jobs.job(call.job())
+        return readable(call)
                 .thenApplyAsync(
                         job -> {
                             RunFileReader.Chunk part = RunFileReader.log(job, offset, limit);
@@ -70,7 +75,7 @@ final class RunRoutes {
      * last line of a finished job.
      */
     private CompletionStage<HttpResponse> follow(Call call, long offset) {
-        return jobs.job(call.job()).thenApply(job -> {
+        return readable(call).thenApply(job -> {
             Source<EventStream.Event, NotUsed> events = Source.unfoldAsync(
                             new LogCursor(offset, false), cursor -> next(call, cursor))
                     .mapConcat(lines -> lines);
@@ -119,7 +124,7 @@ final class RunRoutes {
 
     private CompletionStage<HttpResponse> events(Call call) {
         long offset = call.longQueryParameter("offset", 0, 0, Long.MAX_VALUE);
-        return jobs.job(call.job())
+        return readable(call)
                 .thenApplyAsync(
                         job -> {
                             List<RunFileReader.Line> lines =

@@ -15,11 +15,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.ops.platform.http.Responses;
 
 /** Admin routes that create, list and revoke API tokens. */
-record TokenRoutes(Tokens tokens, Executor blockingExecutor) {
+record TokenRoutes(Tokens tokens, RevokedJobs revokedJobs, Executor blockingExecutor) {
     private static final String TOKENS = "/api/v1/tokens";
     private static final Set<String> FIELDS =
             Set.of("name", "role", "expires_seconds", "jobs", "workers", "upload_bytes", JsonBody.TIME_LIMIT);
@@ -27,8 +29,8 @@ record TokenRoutes(Tokens tokens, Executor blockingExecutor) {
 
     /** An operation that blocks on the disk and the database. */
     @FunctionalInterface
-    private interface BlockingHandler {
-        HttpResponse handle() throws IOException;
+    private interface BlockingHandler<T> {
+        T handle() throws IOException;
     }
 
     List<Endpoint> endpoints() {
@@ -75,11 +77,26 @@ record TokenRoutes(Tokens tokens, Executor blockingExecutor) {
     }
 
     private CompletionStage<HttpResponse> revoke(Call call) {
-        return runBlocking(
-                () -> Responses.json(200, json(tokens.revoke(call.params().get("id")))));
+        boolean keepsJobs = call.flagQueryParameter("keep_jobs");
+        return runBlocking(() -> tokens.revoke(call.params().get("id"))).thenCompose(entry -> {
+            CompletionStage<List<JobId>> stopped = keepsJobs
+                    ? CompletableFuture.completedFuture(List.of())
+                    : revokedJobs.stop(new JobOwner(entry.name(), 0, 0, entry.id(), true));
+            return stopped.handle((ids, failure) -> {
+                if (failure != null) {
+                    throw ErrorCode.UNAVAILABLE.exception(
+                            "the token '" + entry.name() + "' is revoked, but its jobs could not be stopped: "
+                                    + Futures.message(Futures.cause(failure)),
+                            "Find them with steel jobs, and stop them");
+                }
+                ObjectNode body = json(entry);
+                ids.stream().map(JobId::value).forEach(body.putArray("stopped_jobs")::add);
+                return Responses.json(200, body);
+            });
+        });
     }
 
-    private CompletionStage<HttpResponse> runBlocking(BlockingHandler handler) {
+    private <T> CompletionStage<T> runBlocking(BlockingHandler<T> handler) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {

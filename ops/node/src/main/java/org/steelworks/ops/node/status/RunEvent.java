@@ -24,4 +24,9 @@ public record RunEvent(
         Long step,
         Reason reason,
         Double recoverySeconds)
-        implements StatusMessage {}
+        implements StatusMessage {
+    /** See {@link Reason#withoutFreeText}. */
+    public RunEvent withoutFreeText() {
+        return new RunEvent(timeMs, job, type, generation, worker, step, reason.withoutFreeText(), recoverySeconds);
+    }
+}

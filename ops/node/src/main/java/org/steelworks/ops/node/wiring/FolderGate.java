@@ -23,11 +23,14 @@ import org.steelworks.ops.jobs.train.SavedSteps;
 import org.steelworks.ops.run.folder.FolderLock;
 
 /**
- * Starts a job's run once its folder is free, however long that takes. A frozen control node keeps its locks, and a file
+ * Starts a job's run once its folder is free, and fails it if that takes too long. A frozen control node keeps its locks, and a file
  * server keeps those of a dead one for a while. For requests to stop, {@link RunStart} treats the wait like one for a data
  * node. Reading the lock blocks, so this runs on the blocking dispatcher.
  */
 final class FolderGate extends AbstractBehavior<Object> implements RunStart.Port {
+    /** Several times the lease after which a file server drops the locks of a lost machine. */
+    static final Duration LIMIT = Duration.ofMinutes(10);
+
     private static final Duration INTERVAL = Duration.ofMillis(100);
     /** A run's previous actor holds the lock for a moment. That is not worth a message. */
     private static final int SILENT_CHECKS = 10;
@@ -36,6 +39,8 @@ final class FolderGate extends AbstractBehavior<Object> implements RunStart.Port
 
     private record GraceOver() {}
 
+    private record WaitOver() {}
+
     private final RunRequest request;
     private final Supplier<Behavior<RunCommand>> run;
     private final RunStart start = new RunStart(this);
@@ -43,20 +48,22 @@ final class FolderGate extends AbstractBehavior<Object> implements RunStart.Port
     private Reason reason = Reason.NONE;
     private int checks;
 
-    private FolderGate(ActorContext<Object> context, RunRequest request, Supplier<Behavior<RunCommand>> run) {
+    private FolderGate(
+            ActorContext<Object> context, RunRequest request, Duration limit, Supplier<Behavior<RunCommand>> run) {
         super(context);
         this.request = request;
         this.run = run;
         context.scheduleOnce(INTERVAL, context.getSelf(), new Check());
         context.scheduleOnce(RunStart.FEED_GRACE, context.getSelf(), new GraceOver());
+        context.scheduleOnce(limit, context.getSelf(), new WaitOver());
     }
 
-    /** @param waits false if the run is to start anyway, and to fail if the folder stays in use */
-    static Behavior<RunCommand> before(RunRequest request, boolean waits, Supplier<Behavior<RunCommand>> run) {
+    /** @param limit zero if the run is to start anyway, and to fail if the folder stays in use */
+    static Behavior<RunCommand> before(RunRequest request, Duration limit, Supplier<Behavior<RunCommand>> run) {
         return Behaviors.setup(context -> {
             FolderLock.State lock = inspect(request);
-            if (waits && !lock.holder().isEmpty()) {
-                return Behaviors.<Object>setup(own -> new FolderGate(own, request, run))
+            if (!limit.isZero() && !lock.holder().isEmpty()) {
+                return Behaviors.<Object>setup(own -> new FolderGate(own, request, limit, run))
                         .narrow();
             }
             return launch(request, lock, run);
@@ -99,6 +106,7 @@ final class FolderGate extends AbstractBehavior<Object> implements RunStart.Port
                     start.onFeedGraceOver();
                     return this;
                 })
+                .onMessage(WaitOver.class, over -> onWaitOver())
                 .onMessage(RunCommand.class, this::onCommand)
                 .build();
     }
@@ -128,6 +136,17 @@ final class FolderGate extends AbstractBehavior<Object> implements RunStart.Port
         }
         show(checks < SILENT_CHECKS ? Reason.NONE : ReasonCode.FOLDER_HELD.of(lock.holder()));
         getContext().scheduleOnce(INTERVAL, getContext().getSelf(), new Check());
+        return this;
+    }
+
+    /** The lock is never taken from its holder, which could wake up and write. */
+    private Behavior<Object> onWaitOver() {
+        String holder = child == null && !start.hasEnded() ? inspect(request).holder() : "";
+        if (!holder.isEmpty()) {
+            start.onFailed(
+                    holder + " does not release the lock of the job's folder. End that process, and run steel resume "
+                            + request.job());
+        }
         return this;
     }
 

@@ -3,6 +3,7 @@ package org.steelworks.ops.node.wiring;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.Behavior;
@@ -66,7 +67,7 @@ record RunDirector(
 
     @Override
     public Behavior<RunCommand> launch(RunRequest request) {
-        return FolderGate.before(request, waitsForFolders, () -> run(request));
+        return FolderGate.before(request, waitsForFolders ? FolderGate.LIMIT : Duration.ZERO, () -> run(request));
     }
 
     @Override

@@ -33,9 +33,15 @@ public final class DownloadProtocol {
      * @param best whether to take the checkpoint with the best validation
      * @param adapter whether to take only the adapter of a LoRA run
      * @param gguf null for safetensors
+     * @param allowsDoubtful whether weights that may be wrong are served too
      */
-    public record Form(boolean best, boolean adapter, Gguf gguf) {
-        public static final Form DEFAULT = new Form(false, false, null);
+    public record Form(boolean best, boolean adapter, Gguf gguf, boolean allowsDoubtful) {
+        public static final Form DEFAULT = new Form(false, false, null, false);
+
+        /** Whether it asks for anything but the newest model as safetensors. */
+        public boolean hasChoices() {
+            return best || adapter || gguf != null;
+        }
     }
 
     /** @param file the name of the GGUF file, which its Modelfile repeats */
@@ -89,7 +95,7 @@ public final class DownloadProtocol {
     public enum Cause {
         /** The job has no checkpoint or results yet. */
         NOTHING_YET,
-        /** The files are damaged, linked or outside the job's folder. */
+        /** The files are damaged, linked, outside the job's folder or doubtful. */
         UNREADABLE,
         /** The requested version is no longer available. */
         CHANGED

@@ -106,8 +106,16 @@ record ModelFiles(
         contents.note(archiveDir + DownloadProtocol.stepNote(step));
         run.resolve(AuditFile.FILE);
         Trust trust = ModelTrust.at(run.root(), step);
-        (archiveDir.contains("/") ? TrustText.warning(archiveDir, trust) : TrustText.jobWarning(archiveDir, trust))
-                .ifPresent(contents::warn);
+        Optional<String> warning = archiveDir.contains("/")
+                ? TrustText.warning(archiveDir, trust)
+                : TrustText.jobWarning(archiveDir, trust);
+        if (trust.isDoubtful() && !form.allowsDoubtful()) {
+            throw new DownloadRefusal(
+                    Cause.UNREADABLE,
+                    warning.orElseThrow().replaceFirst("^warning: ", ""),
+                    "To download it anyway, give --allow-doubtful, or the query parameter allow_doubtful=true");
+        }
+        warning.ifPresent(contents::warn);
         Path tokenizer = run.resolve(RunTokenizer.FOLDER);
         run.files(tokenizer, 1);
 

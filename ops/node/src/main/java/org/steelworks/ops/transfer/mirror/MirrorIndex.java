@@ -16,6 +16,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.format.CheckpointMetadata;
+import org.steelworks.core.job.JobOwner;
 
 /**
  * The content of {@code mirror.json}: the mirror's writer, and the objects that make up the run. The constructors
@@ -27,6 +28,7 @@ import org.steelworks.checkpoint.format.CheckpointMetadata;
  * @param setAside superseded and damaged checkpoints, which are neither resumed from nor deleted
  * @param token the name of the API token that owns the mirror, empty if a local command created it, or null if the
  *     release that created it recorded no owner
+ * @param tokenId that token's id, which unlike its name is never reused. Null if none was recorded
  */
 @RecordBuilder
 record MirrorIndex(
@@ -37,7 +39,8 @@ record MirrorIndex(
         List<Long> chapters,
         List<StoredCheckpoint> checkpoints,
         List<StoredCheckpoint> setAside,
-        String token)
+        String token,
+        String tokenId)
         implements MirrorIndexBuilder.With {
     /** Format 1 lacks {@code setAside}, {@code token} and {@link StoredCheckpoint#permanent}. */
     static final int FORMAT = 2;
@@ -50,8 +53,14 @@ record MirrorIndex(
      * @param owner the run folder's id from its {@link MirrorOwnerMarker}
      * @param id unique to each launch
      * @param fence the fencing token of its scheduler
+     * @param copy tells apart the copies of a folder that have one path on several machines. Null if it is unknown
      */
-    record Writer(UUID owner, UUID id, long fence, String node, String dir) {
+    record Writer(UUID owner, UUID id, long fence, String node, String dir, String copy) {
+        /** Whether the other writer is the same node with another copy of the folder, as in a cloned cluster. */
+        boolean isCloneOf(Writer other) {
+            return node.equals(other.node) && copy != null && other.copy != null && !copy.equals(other.copy);
+        }
+
         Writer {
             Stream.of(owner, id, node, dir).forEach(Objects::requireNonNull);
         }
@@ -116,7 +125,7 @@ record MirrorIndex(
 
     /** Revision 0, the state before the first index is written. */
     static MirrorIndex empty(Writer writer) {
-        return new MirrorIndex(FORMAT, 0, writer, List.of(), List.of(), List.of(), List.of(), null);
+        return new MirrorIndex(FORMAT, 0, writer, List.of(), List.of(), List.of(), List.of(), null, null);
     }
 
     static String folder(long revision) {
@@ -134,7 +143,8 @@ record MirrorIndex(
             List<StoredFile> newFiles,
             List<Long> newChapters,
             List<StoredCheckpoint> newCheckpoints) {
-        return new MirrorIndex(FORMAT, revision + 1, newWriter, newFiles, newChapters, newCheckpoints, setAside, token);
+        return new MirrorIndex(
+                FORMAT, revision + 1, newWriter, newFiles, newChapters, newCheckpoints, setAside, token, tokenId);
     }
 
     /** Returns the next revision, in which only this file is new. */
@@ -145,8 +155,11 @@ record MirrorIndex(
         return with().revision(revision + 1).files(next).build();
     }
 
-    MirrorIndex ownedBy(String newToken) {
-        return withToken(newToken);
+    /** Returns the index after a claim. A local command has no token, and keeps the recorded one. */
+    MirrorIndex claimedBy(JobOwner submitter, MirrorIndex before) {
+        return submitter != null
+                ? with().token(submitter.name()).tokenId(submitter.token()).build()
+                : withToken(before.revision() == 0 ? "" : before.token());
     }
 
     /** Moves the matching checkpoints to {@link #setAside}. */

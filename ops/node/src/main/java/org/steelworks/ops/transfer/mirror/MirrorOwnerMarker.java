@@ -44,6 +44,11 @@ record MirrorOwnerMarker(UUID owner, Source source) {
         }
     }
 
+    /** Identifies a folder on its disk. A copy has another inode. */
+    static String copyOf(Path dir) throws IOException {
+        return Files.getAttribute(dir, "unix:ino").toString();
+    }
+
     void write(Path dir) throws IOException {
         new AtomicPublish(new DirectoryStore(dir)).file("", FILE, JSON.writeValueAsBytes(this));
     }

@@ -73,7 +73,12 @@ public final class MirrorWriter implements AutoCloseable {
         this.marker = MirrorOwnerMarker.of(mirror.dir());
         marker.write(mirror.dir());
         this.self = new MirrorIndex.Writer(
-                marker.owner(), UUID.randomUUID(), fence, node, mirror.dir().toString());
+                marker.owner(),
+                UUID.randomUUID(),
+                fence,
+                node,
+                mirror.dir().toString(),
+                MirrorOwnerMarker.copyOf(mirror.dir()));
         this.checkpoints = new LocalCheckpoints(mirror.checkpoints());
         this.store = new MirrorStore(S3Storage.open(settings), mirror.url());
         this.heartbeat = new Heartbeat(store, self, mirror.heartbeat());
@@ -179,7 +184,7 @@ public final class MirrorWriter implements AutoCloseable {
         return index.next(self, index.files(), index.chapters(), inherited)
                 .settingAside(checkpoint -> checkpoint.step() > lastIntact
                         || bytes.getOrDefault(checkpoint.key(), -1L) < checkpoint.bytes())
-                .ownedBy(OwnerRule.tokenAfterClaim(index, mirror.submitter()));
+                .claimedBy(mirror.submitter(), index);
     }
 
     /**

@@ -29,6 +29,9 @@ final class OwnerRule {
         }
         boolean sameRun = currentWriter.owner().equals(self.owner());
         if (sameRun && currentWriter.dir().equals(self.dir())) {
+            if (self.isCloneOf(currentWriter)) {
+                return hasClaimed ? Decision.REFUSE : Decision.CLAIM_IF_IDLE;
+            }
             // A partitioned coordinator may claim the mirror after its successor did. The higher fencing token then
             // reclaims it.
             return !hasClaimed || currentWriter.fence() < self.fence() ? Decision.CLAIM : Decision.REFUSE;
@@ -47,18 +50,12 @@ final class OwnerRule {
         if (!JobOwner.isConfined(submitter) || index.token() == null) {
             return true;
         }
-        // A local command may have made the first upload of a job's folder.
-        return index.token().isEmpty()
-                ? index.writer().owner().equals(mark.owner())
-                : index.token().equals(submitter.name());
-    }
-
-    /** Returns {@link MirrorIndex#token} after a claim. A local command has no token, and keeps the recorded one. */
-    static String tokenAfterClaim(MirrorIndex index, JobOwner submitter) {
-        if (submitter != null) {
-            return submitter.name();
+        if (index.tokenId() != null) {
+            return index.tokenId().equals(submitter.token());
         }
-        return index.revision() == 0 ? "" : index.token();
+        // A name proves nothing by itself. A local command may also have made the first upload of a job's folder.
+        return (index.token().isEmpty() || index.token().equals(submitter.name()))
+                && index.writer().owner().equals(mark.owner());
     }
 
     /** The text of the {@link MirrorConflict} of a token that may not write. */

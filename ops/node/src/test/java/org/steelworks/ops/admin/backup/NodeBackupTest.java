@@ -50,7 +50,7 @@ class NodeBackupTest {
     @Test
     void shouldKeepAWholeCheckpointThatTheRunDeletesMeanwhile() throws IOException {
         long facts = Files.size(node.resolve(".witness/_mark@1"));
-        NodeBackup.write(node, file, (done, total) -> {
+        NodeBackup.write(node, file, true, (done, total) -> {
             try {
                 if (done > facts) {
                     save(20);
@@ -77,7 +77,7 @@ class NodeBackupTest {
         long facts = Files.size(node.resolve(".witness/_mark@1"));
 
         // The run records its first replies after its folder was listed.
-        NodeBackup.write(node, file, (done, total) -> {
+        NodeBackup.write(node, file, true, (done, total) -> {
             try {
                 if (done > facts) {
                     Files.createDirectories(replies.getParent());
@@ -98,7 +98,7 @@ class NodeBackupTest {
     private byte[] backUpWhile(byte[] ledger, Change change) throws IOException {
         Files.write(run.resolve("ledger.jsonl"), ledger);
         AtomicBoolean changed = new AtomicBoolean();
-        NodeBackup.write(node, file, (done, total) -> {
+        NodeBackup.write(node, file, true, (done, total) -> {
             if (done > 1 << 20 && !changed.getAndSet(true)) {
                 try (RandomAccessFile open =
                         new RandomAccessFile(run.resolve("ledger.jsonl").toFile(), "rw")) {
@@ -134,7 +134,7 @@ class NodeBackupTest {
         Path weights = Files.write(run.resolve("weights"), new byte[(3 << 20) + 99]);
 
         // The second chunk is wrong only while it is copied.
-        assertThatThrownBy(() -> NodeBackup.write(node, file, (done, total) -> {
+        assertThatThrownBy(() -> NodeBackup.write(node, file, true, (done, total) -> {
                     try (RandomAccessFile open = new RandomAccessFile(weights.toFile(), "rw")) {
                         open.seek((1 << 20) + 1);
                         open.write(done >> 20 == 1 ? 1 : 0);
@@ -154,7 +154,7 @@ class NodeBackupTest {
                 Files.size(node.resolve(".witness/_mark@1")) + (3 << 20) + 99 + "manifest 10part 10up to 10".length();
         List<List<Long>> reports = new ArrayList<>();
 
-        NodeBackup.write(node, file, (done, total) -> reports.add(List.of(done, total)));
+        NodeBackup.write(node, file, true, (done, total) -> reports.add(List.of(done, total)));
         assertThat(reports).last().isEqualTo(List.of(size, size));
         reports.clear();
         NodeRestore.run(file, dir.resolve("copy"), null, (done, total) -> reports.add(List.of(done, total)));
@@ -166,7 +166,7 @@ class NodeBackupTest {
         JobsLocation.note(node, jobs);
         run = jobs.resolve("sft-0001");
         Files.writeString(Files.createDirectory(jobs.resolve("sft-0002")).resolve("ledger.jsonl"), "up to 3");
-        NodeBackup.write(node, file, (done, total) -> {});
+        NodeBackup.write(node, file, true, (done, total) -> {});
         Disk.delete(node);
         return jobs;
     }
@@ -200,7 +200,7 @@ class NodeBackupTest {
 
     @Test
     void shouldLeaveNoFileIfItIsInterrupted() {
-        assertThatThrownBy(() -> NodeBackup.write(node, file, (done, total) -> {
+        assertThatThrownBy(() -> NodeBackup.write(node, file, true, (done, total) -> {
                     assertThat(file).doesNotExist();
                     throw new IllegalStateException("interrupted");
                 }))

@@ -26,7 +26,7 @@ class WrongBackupTest implements Fuzzed {
         FactFolder.in(node).write(Fact.of(Fact.MARK, 1, JournalMark.EMPTY));
         Files.writeString(node.resolve("ledger"), LEDGER);
         Path file = folder.resolve("backup.zip");
-        NodeBackup.write(node, file, (done, total) -> {});
+        NodeBackup.write(node, file, true, (done, total) -> {});
         return List.of(
                 new MalformedInputs(List.of(Files.readAllBytes(file)), BackupArchive.Damaged.class, 64 << 20, bytes -> {
                     Files.write(file, bytes);

@@ -62,7 +62,7 @@ class JoinedFolderTest {
 
     @Test
     void shouldRestoreABackupWithPrivatePermissions() throws IOException {
-        NodeBackup.write(node, zip, (done, total) -> {});
+        NodeBackup.write(node, zip, true, (done, total) -> {});
         Files.move(node, dir.resolve("lost"));
 
         NodeRestore.run(zip, null, null, (done, total) -> {});
@@ -75,7 +75,7 @@ class JoinedFolderTest {
     void shouldHoldTheJournalLockThroughoutABackup() throws IOException {
         List<Boolean> locked = new ArrayList<>();
 
-        NodeBackup.write(journal.getParent(), zip, (done, total) -> locked.add(kernelHoldsLock()));
+        NodeBackup.write(journal.getParent(), zip, true, (done, total) -> locked.add(kernelHoldsLock()));
 
         assertThat(locked).containsExactly(true, true);
     }
@@ -94,7 +94,7 @@ class JoinedFolderTest {
     void shouldLeaveNoFileAfterARefusedBackup() throws IOException {
         try (FileChannel channel = FileChannel.open(journal, StandardOpenOption.WRITE);
                 FileLock journalLock = channel.lock()) {
-            assertThatThrownBy(() -> NodeBackup.write(node, zip, (done, total) -> {}))
+            assertThatThrownBy(() -> NodeBackup.write(node, zip, true, (done, total) -> {}))
                     .hasMessageContaining("is running, and has no copy of its journal yet");
             assertThat(journalLock.isValid()).isTrue();
         }

@@ -4,14 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Scanner;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
@@ -29,6 +32,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.io.ChildProcess;
+import org.steelworks.core.io.Daemons;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
@@ -138,6 +143,74 @@ class EvalJobActorTest {
             }
         }
         return samples;
+    }
+
+    @Test
+    void shouldKillAProcessThatHangsButNotOneThatWaitsForARequest() throws Exception {
+        String recipe = RunRecipes.reader()
+                .read(
+                        "kind: eval\neval: {model: model, tasks: [cmmlu], data: exam, partial: true}\n",
+                        "eval.yaml",
+                        temp,
+                        Overrides.none())
+                .resolvedYaml();
+        CompletableFuture<String> ready = new CompletableFuture<>();
+        CompletableFuture<String> exit = new CompletableFuture<>();
+        Duration limit = Duration.ofSeconds(8);
+        EvalProcess process = EvalProcess.start(
+                new EvalMain.Begin(recipe, temp.toString(), 0),
+                0,
+                false,
+                temp.resolve("log"),
+                limit,
+                ready::complete,
+                exit::complete);
+        try {
+            assertThat(ready).succeedsWithin(TIMEOUT).asString().startsWith(EvalMain.METADATA_PREFIX);
+            assertThat(exit.copy()).failsWithin(limit.plusSeconds(2));
+
+            long pid = evalProcesses().findFirst().orElseThrow().pid();
+            assertThat(new ProcessBuilder("kill", "-STOP", Long.toString(pid))
+                            .start()
+                            .waitFor())
+                    .isZero();
+
+            assertThat(exit).succeedsWithin(TIMEOUT).asString().startsWith("its process hung and was killed");
+        } finally {
+            process.kill();
+        }
+    }
+
+    /** Prints whether it has progressed while a thread was blocked in native code, and while one computed. */
+    static final class Activity {
+        public static void main(String[] arguments) throws Exception {
+            ProcessActivity activity = new ProcessActivity();
+            Daemons.start(
+                    "blocked", () -> System.out.println(new Scanner(System.in, StandardCharsets.UTF_8).hasNext()));
+            while (activity.hasProgressed()) {
+                Thread.sleep(100);
+            }
+            System.out.println("still");
+            Daemons.start(
+                    "busy",
+                    () -> System.out.println(Stream.generate(Math::random).anyMatch(value -> value > 1)));
+            while (!activity.hasProgressed()) {
+                Thread.sleep(100);
+            }
+            System.out.println("busy");
+        }
+    }
+
+    @Test
+    void shouldTellWorkFromABlockedThread() throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(
+                System.getProperty("java.home") + "/bin/java",
+                "-cp",
+                System.getProperty("java.class.path"),
+                Activity.class.getName());
+        try (ChildProcess child = ChildProcess.start(builder).withDeadline(TIMEOUT)) {
+            assertThat(child.stdout()).hasContent("still\nbusy\n");
+        }
     }
 
     @Test

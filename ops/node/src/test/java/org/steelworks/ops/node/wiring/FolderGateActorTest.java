@@ -39,7 +39,7 @@ class FolderGateActorTest {
     }
 
     /** Starts a run that finishes at once. */
-    private void start(long fence) throws Exception {
+    private void start(long fence, Duration limit) throws Exception {
         Files.createDirectory(dir.resolve("raw"));
         Recipe recipe = new RecipeReader(path -> {
                     throw new IllegalArgumentException("a cleaning has no model");
@@ -47,7 +47,7 @@ class FolderGateActorTest {
                 .read("kind: prepare\nprepare:\n  in: [raw]\n", "recipe.yaml", dir, Overrides.none());
         RunRequest request = new RunRequest(
                 new JobId("prepare-0001"), recipe, dir, true, 0, fence, updates.getRef(), null, false, false);
-        kit.spawn(FolderGate.before(request, true, () -> {
+        kit.spawn(FolderGate.before(request, limit, () -> {
             updates.getRef().tell(new RunUpdate.Finished(1));
             return Behaviors.ignore();
         }));
@@ -63,7 +63,7 @@ class FolderGateActorTest {
     @Test
     void shouldNameTheHolderOfTheLockAndContinueOnceItIsFree() throws Exception {
         Closeable lock = FolderLock.acquireUnfenced(dir);
-        start(1);
+        start(1, FolderGate.LIMIT);
         assertThat(await(RunUpdate.Waiting.class).cause().english())
                 .contains(
                         "waits for the lock",
@@ -76,10 +76,20 @@ class FolderGateActorTest {
     }
 
     @Test
+    void shouldFailAJobWhoseFolderStaysLocked() throws Exception {
+        try (Closeable _ = FolderLock.acquireUnfenced(dir)) {
+            start(1, Duration.ofMillis(300));
+
+            assertThat(await(RunUpdate.Failed.class).cause().english())
+                    .contains("process " + ProcessHandle.current().pid(), "steel resume prepare-0001");
+        }
+    }
+
+    @Test
     void shouldReportTheFencingNumberOfALaterScheduler() throws Exception {
         Files.writeString(dir.resolve(FolderLock.FILE), "00000000000000000007\n");
 
-        start(6);
+        start(6, FolderGate.LIMIT);
 
         assertThat(updates.receiveMessage(DEADLINE)).isEqualTo(new RunUpdate.Fenced(7));
     }

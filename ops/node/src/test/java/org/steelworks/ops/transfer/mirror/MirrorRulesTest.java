@@ -14,6 +14,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.Block;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
@@ -33,7 +34,7 @@ class MirrorRulesTest {
                     checkpoints(10));
 
     private static Writer writer(MirrorOwnerMarker ownerMark, long fence, String dir) {
-        return new Writer(ownerMark.owner(), UUID.randomUUID(), fence, "node", dir);
+        return new Writer(ownerMark.owner(), UUID.randomUUID(), fence, "node", dir, "1");
     }
 
     private static List<StoredCheckpoint> checkpoints(long... steps) {
@@ -51,6 +52,28 @@ class MirrorRulesTest {
                 .isEqualTo(Decision.REFUSE);
         assertThat(OwnerRule.decide(index, writer(ownerMarker, 3, "/run"), ownerMarker, true, 100))
                 .isEqualTo(Decision.CLAIM);
+    }
+
+    @Test
+    void aClonedNodeTakesOnlyAnIdleMirror() {
+        Writer clone = new Writer(ownerMarker.owner(), UUID.randomUUID(), 3, "node", "/run", "2");
+
+        assertThat(OwnerRule.decide(index, clone, ownerMarker, false, 100)).isEqualTo(Decision.CLAIM_IF_IDLE);
+        assertThat(OwnerRule.decide(index, clone, ownerMarker, true, 100)).isEqualTo(Decision.REFUSE);
+    }
+
+    @Test
+    void aTokenDoesNotInheritTheMirrorsOfAnEarlierOneWithItsName() {
+        JobOwner first = new JobOwner("team", 0, 0, "id-1", true);
+        JobOwner namesake = new JobOwner("team", 0, 0, "id-2", true);
+        MirrorOwnerMarker otherFolder = MirrorOwnerMarker.restored(index, 10);
+        MirrorIndex owned = index.with().token("team").tokenId("id-1").build();
+        MirrorIndex released = owned.withTokenId(null);
+
+        assertThat(OwnerRule.mayWrite(owned, first, otherFolder)).isTrue();
+        assertThat(OwnerRule.mayWrite(owned, namesake, otherFolder)).isFalse();
+        assertThat(OwnerRule.mayWrite(released, first, ownerMarker)).isTrue();
+        assertThat(OwnerRule.mayWrite(released, namesake, otherFolder)).isFalse();
     }
 
     @Test

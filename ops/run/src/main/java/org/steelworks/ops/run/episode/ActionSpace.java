@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.steelworks.ops.run.episode.Environment.Action;
 import org.steelworks.ops.run.episode.EnvironmentFault.Kind;
@@ -38,35 +39,44 @@ record ActionSpace(Style style, ArrayNode tools, String moveField) {
         }
     }
 
-    /** @param listed the tools of a reply to {@code list_tools} */
+    /** @param listed the tools of a reply to {@code list_tools}, or to MCP's {@code tools/list} */
     static ActionSpace ofTools(JsonNode listed) {
         if (listed.isEmpty()) {
             throw new EnvironmentFault(Kind.UNUSABLE, "lists no tools; give it at least one");
         }
         ArrayNode tools = JSON.createArrayNode();
         for (JsonNode tool : listed) {
-            if (!tool.path("name").isTextual() || !tool.path("input_schema").isObject()) {
+            JsonNode parameters = tool.path(tool.has("inputSchema") ? "inputSchema" : "input_schema");
+            if (!tool.path("name").isTextual() || !parameters.isObject()) {
                 throw EnvironmentFault.foreign(
                         "a tool without a name or an input_schema: " + EnvironmentFault.quote(tool.toString()));
             }
-            tools.add(tool(tool.get("name").asText(), tool.path("description").asText(""), tool.get("input_schema")));
+            tools.add(tool(tool.get("name").asText(), tool.path("description").asText(""), parameters));
         }
         return new ActionSpace(Style.TOOLS, tools, "");
     }
 
-    /** Whether a schema of actions is that of a server with tools. */
+    /** Whether a schema of actions takes the step {@code call_tool}. */
     static boolean isForTools(ObjectNode schema) {
+        List<String> sent = List.of("type", "tool_name", "arguments");
         return schema.path("properties").has("tool_name")
-                && schema.path("properties").has("arguments");
+                && schema.path("properties").has("arguments")
+                && schema.path("required").valueStream().map(JsonNode::asText).allMatch(sent::contains);
     }
 
     /** @param schema the JSON schema of a server's actions */
     static ActionSpace ofSchema(ObjectNode schema) {
-        JsonNode required = schema.path("required");
-        String first = required.path(0).asText();
-        if (required.size() == 1
-                && schema.path("properties").path(first).path("type").asText().equals("string")) {
-            return new ActionSpace(Style.TEXT, JSON.createArrayNode(), first);
+        List<String> choices = schema.path("properties")
+                .propertyStream()
+                .filter(field -> !field.getKey().equals("metadata")
+                        && !(field.getValue().has("const") && field.getValue().has("default")))
+                .map(Map.Entry::getKey)
+                .toList();
+        if (choices.size() == 1 && schema.path("required").size() == 1) {
+            JsonNode field = schema.path("properties").path(choices.getFirst());
+            if (field.path("type").asText().equals("string")) {
+                return new ActionSpace(Style.TEXT, JSON.createArrayNode(), choices.getFirst());
+            }
         }
         ObjectNode parameters = schema.deepCopy().remove(List.of("title", "description"));
         if (parameters.get("properties") instanceof ObjectNode properties) {

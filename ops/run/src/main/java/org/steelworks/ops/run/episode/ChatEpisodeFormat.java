@@ -62,7 +62,7 @@ public final class ChatEpisodeFormat implements EpisodeFormat {
             EpisodeRow start = EpisodeRow.of(JSON.readTree(row));
             if (opening.observation().isBlank() && start.messages().stream().noneMatch(ExampleReader::isQuestion)) {
                 throw new RewardFailed(
-                        "an episode has nothing to show to the model, because its row has no prompt and the environment's first observation is empty: add a prompt to the rows, or name the field to show with grpo.environment.observation");
+                        "an episode has nothing to show to the model, because its row has no prompt and the environment's first observation is empty: add a prompt to the rows, or name the field to show with grpo.environment.observation, such as metadata.question");
             }
             return new ChatConversation(
                     template(start.template()),

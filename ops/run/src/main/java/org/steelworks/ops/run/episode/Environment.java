@@ -3,6 +3,7 @@ package org.steelworks.ops.run.episode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.steelworks.core.reason.Reason;
@@ -17,8 +18,13 @@ public interface Environment extends AutoCloseable {
      *
      * @param observation empty if there is none
      * @param tools the tools in the format of OpenAI's API; empty in a plain text game
+     * @param possibleTasks hidden texts that may state the task, by the paths of their fields
      */
-    record Opening(String observation, ArrayNode tools) {}
+    record Opening(String observation, ArrayNode tools, Map<String, String> possibleTasks) {
+        public Opening(String observation, ArrayNode tools) {
+            this(observation, tools, Map.of());
+        }
+    }
 
     /**
      * A tool call, or a move in a plain text game.
@@ -33,7 +39,12 @@ public interface Environment extends AutoCloseable {
      * @param reward a finite number, or null if the environment gave none
      * @param isError whether the text describes a failed call or a refused action
      */
-    record Reply(String text, @Nullable Double reward, boolean isDone, boolean isError) {}
+    record Reply(String text, @Nullable Double reward, boolean isDone, boolean isError) {
+        /** Whether the action has cost its episode. */
+        boolean isFatal() {
+            return isDone && isError && reward == null;
+        }
+    }
 
     /** The running episodes of one attempt. */
     interface Sessions {
@@ -65,6 +76,9 @@ public interface Environment extends AutoCloseable {
     default int capacity(int wanted, Runnable onProgress) {
         return wanted;
     }
+
+    /** Throws {@link RewardFailed} if the environment has failed in every episode so far. */
+    default void requireWorking() {}
 
     /** Returns what the user must know about the environment so far, or an empty reason. */
     Reason warning();

@@ -1,5 +1,6 @@
 package org.steelworks.ops.run.episode;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -31,5 +32,11 @@ record EpisodeEntry(List<Opening> openings, List<Stored> episodes) {
     /** @param digest that of the turn's sampled IDs */
     record Turn(String digest, List<Reply> replies) {}
 
-    record Reply(String text, @Nullable Double reward, boolean done, boolean error) {}
+    /** @param fatal whether the action has cost its episode */
+    record Reply(
+            String text,
+            @Nullable Double reward,
+            boolean done,
+            boolean error,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean fatal) {}
 }

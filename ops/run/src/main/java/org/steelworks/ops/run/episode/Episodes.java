@@ -19,6 +19,7 @@ import org.steelworks.core.reward.Episode;
 import org.steelworks.core.reward.EpisodePlayer;
 import org.steelworks.core.reward.Policy;
 import org.steelworks.core.reward.ReplyRecord;
+import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.reward.RewardFunction.Answer;
 import org.steelworks.core.reward.ScoreEntry;
 import org.steelworks.core.spec.ObjectiveSpec;
@@ -35,6 +36,8 @@ public final class Episodes implements EpisodePlayer, AutoCloseable {
     private final EpisodeFormat format;
     private final BiFunction<String, Answer, String> texts;
     private final @Nullable EpisodeJudge judge;
+    private final NullRewards nullRewards;
+    private final AlikeTasks alikeTasks = new AlikeTasks();
 
     /** Answers a round. Both lists have an element for each episode of an attempt. */
     private interface Replier {
@@ -57,11 +60,12 @@ public final class Episodes implements EpisodePlayer, AutoCloseable {
         this.format = format;
         this.texts = texts;
         this.judge = judge;
+        this.nullRewards = new NullRewards(judge != null);
     }
 
     /** Returns what the user must know about the environment or the chat template, or an empty reason. */
     public Reason warning() {
-        return environment.warning().and(format.warning());
+        return environment.warning().and(format.warning()).and(alikeTasks.warning());
     }
 
     /** Closes the environment. */
@@ -77,8 +81,43 @@ public final class Episodes implements EpisodePlayer, AutoCloseable {
             played.addAll(environment.play(
                     starts(tasks, batch), sessions -> playLive(tasks, batch, policy, sessions), onProgress));
         }
+        requireTrueRewards(played, tasks.stream().anyMatch(task -> task.episodes() > 1));
         EpisodeEntry entry = entry(played, onProgress);
         return new ReplyRecord.Played<>(results(tasks, played, entry), ScoreEntry.write(entry));
+    }
+
+    /**
+     * Runs before an entry is made, because a recorded failure would be repeated by every resume.
+     *
+     * @param areGroups false for single episodes, of which a few may all make a bad move
+     */
+    private void requireTrueRewards(List<RunningEpisode> played, boolean areGroups) {
+        if (areGroups) {
+            environment.requireWorking();
+        }
+        nullRewards.failure(answers(played), areGroups).ifPresent(problem -> {
+            throw new RewardFailed(
+                    "the environment " + settings.feedback().environment().url() + " " + problem);
+        });
+        nullRewards.accept(answers(played));
+    }
+
+    private static List<List<NullRewards.Answered>> answers(List<RunningEpisode> played) {
+        return played.stream().map(RunningEpisode::answered).toList();
+    }
+
+    private static void requireTask(RunningEpisode episode, Environment.Opening opening) {
+        List<String> unseen = opening.possibleTasks().keySet().stream()
+                .filter(path -> !episode.shows(
+                        Objects.requireNonNull(opening.possibleTasks().get(path))))
+                .toList();
+        if (!unseen.isEmpty()) {
+            throw new RewardFailed(
+                    "the environment seems to state the task in its metadata, which the model does not see."
+                            + " Show it with grpo.environment.observation "
+                            + EnvironmentFault.quote(String.join(",", unseen))
+                            + " (check that no field is a solution). If the model needs none of it, choose all instead");
+        }
     }
 
     private List<RunningEpisode> playLive(
@@ -87,6 +126,10 @@ public final class Episodes implements EpisodePlayer, AutoCloseable {
                 tasks,
                 batch,
                 sessions.openings().stream().map(EpisodeEntry.Opening::of).iterator());
+        for (int i = 0; i < running.size(); i++) {
+            requireTask(running.get(i), sessions.openings().get(i));
+            alikeTasks.add(running.get(i).task(), running.get(i).prompt());
+        }
         playRounds(running, policy, (episodes, actions) -> {
             List<List<Environment.Reply>> replies = sessions.step(actions);
             return Optional.of(IntStream.range(0, episodes.size())
@@ -120,6 +163,7 @@ public final class Episodes implements EpisodePlayer, AutoCloseable {
             }
             played.addAll(running);
         }
+        nullRewards.accept(answers(played));
         return Optional.of(results(tasks, played, entry));
     }
 
@@ -229,9 +273,20 @@ public final class Episodes implements EpisodePlayer, AutoCloseable {
         List<List<Episode>> groups = new ArrayList<>();
         int first = 0;
         for (Task task : tasks) {
-            groups.add(IntStream.range(first, first + task.episodes())
-                    .mapToObj(i -> played.get(i)
-                            .result(text(played.get(i)), entry.episodes().get(i).program()))
+            BiFunction<Integer, Double, Episode> result = (i, maxReward) -> played.get(i)
+                    .result(text(played.get(i)), entry.episodes().get(i).program(), maxReward);
+            List<Integer> group =
+                    IntStream.range(first, first + task.episodes()).boxed().toList();
+            List<Episode> plain = group.stream()
+                    .map(i -> result.apply(i, Double.POSITIVE_INFINITY))
+                    .toList();
+            // Where rewards are costs, ending an episode with a bad move would otherwise pay.
+            double lowest = plain.stream()
+                    .mapToDouble(episode -> episode.score().reward())
+                    .min()
+                    .orElse(0);
+            groups.add(group.stream()
+                    .map(i -> played.get(i).isLost() ? result.apply(i, lowest) : plain.get(i - group.getFirst()))
                     .toList());
             first += task.episodes();
         }

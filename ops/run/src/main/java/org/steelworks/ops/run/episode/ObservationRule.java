@@ -1,84 +1,60 @@
 package org.steelworks.ops.run.episode;
 
-import static org.steelworks.core.json.Mappers.JSON;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 import org.steelworks.ops.run.episode.Environment.Reply;
 import org.steelworks.ops.run.episode.EnvironmentFault.Kind;
 
-/** Decides what the model sees of an OpenEnv server's message. Unusable ones cause an {@link EnvironmentFault}. */
+/** Reads the replies in an OpenEnv server's messages. Unusable ones cause an {@link EnvironmentFault}. */
 final class ObservationRule {
-    /** Environments keep solutions in {@code metadata}. */
-    private static final List<String> HIDDEN = List.of("metadata", "reward", "done");
-
     private ObservationRule() {}
 
-    /**
-     * Returns the text of an observation.
-     *
-     * @param field the field to show, or empty for the only text field, or else all fields as JSON
-     */
-    static String text(JsonNode observation, String field) {
-        ObjectNode shown = JSON.createObjectNode();
-        if (observation instanceof ObjectNode fields) {
-            shown.setAll(fields);
-            shown.remove(HIDDEN);
-        }
-        List<String> names = new ArrayList<>();
-        shown.fieldNames().forEachRemaining(names::add);
-        if (!field.isEmpty()) {
-            if (!shown.has(field)) {
-                throw new EnvironmentFault(
-                        Kind.UNUSABLE,
-                        "sent an observation without a field '" + EnvironmentFault.quote(field)
-                                + "' that the model may see; "
-                                + (names.isEmpty()
-                                        ? "it has none, so remove grpo.environment.observation"
-                                        : "set grpo.environment.observation to one of "
-                                                + EnvironmentFault.quote(String.join(", ", names))));
-            }
-            return plain(shown.get(field));
-        }
-        List<JsonNode> texts =
-                names.stream().map(shown::get).filter(JsonNode::isTextual).toList();
-        return shown.isEmpty() ? "" : plain(texts.size() == 1 ? texts.get(0) : shown);
+    /** Returns the reply for the {@code data} of an observation that answers a move or an action. */
+    static Reply reply(JsonNode data, ObservationView view) {
+        String text = view.next(data.path("observation"));
+        String error = reportedError(data);
+        return text.isEmpty() && !error.isEmpty() ? reply(data, error, true) : reply(data, text, false);
     }
 
-    /** Returns the reply for the {@code data} of an observation that answers a move or an action. */
-    static Reply reply(JsonNode data, String field) {
-        return reply(data, text(data.path("observation"), field), false);
+    /** Returns the error that an observation has in its metadata, or an empty string. */
+    static String reportedError(JsonNode data) {
+        JsonNode error = data.at("/observation/metadata/error");
+        return error.isTextual() ? plain(error) : "";
     }
 
     /** Returns the reply for the {@code data} of an observation that answers {@code call_tool}. */
-    static Reply toolReply(JsonNode data, String field) {
+    static Reply toolReply(JsonNode data, ObservationView view) {
         JsonNode observation = data.path("observation");
-        if (observation.hasNonNull("error")) {
-            JsonNode error = observation.get("error");
+        JsonNode error = observation.path("error");
+        if (!plain(error).isEmpty()) {
             return reply(data, plain(error.has("message") ? error.get("message") : error), true);
         }
-        if (!observation.has("result")) {
-            return reply(data, field);
+        if (!(observation instanceof ObjectNode fields) || !fields.has("result")) {
+            return reply(data, view);
         }
-        JsonNode result = observation.get("result");
-        boolean isError =
-                result.path("is_error").asBoolean() || result.path("isError").asBoolean();
+        JsonNode result = fields.get("result");
+        String others = view.beside(fields);
+        return reply(
+                data,
+                resultText(result) + (others.isEmpty() ? "" : "\n" + others),
+                result.path("is_error").asBoolean() || result.path("isError").asBoolean());
+    }
+
+    private static String resultText(JsonNode result) {
         if (!result.path("content").isArray()) {
-            return reply(data, plain(result), isError);
+            return plain(result);
         }
-        StringJoiner text = new StringJoiner("\n");
+        StringJoiner text = new StringJoiner("\n").setEmptyValue(plain(result.path("data")));
         for (JsonNode part : result.get("content")) {
             text.add(
                     part.has("type") && !part.has("text")
                             ? "[" + plain(part.get("type")) + "]"
                             : plain(part.has("text") ? part.get("text") : part));
         }
-        return reply(data, result.get("content").isEmpty() ? plain(result.path("data")) : text.toString(), isError);
+        return text.toString();
     }
 
     private static Reply reply(JsonNode data, String text, boolean isError) {
@@ -109,7 +85,7 @@ final class ObservationRule {
         return text.toString();
     }
 
-    private static String plain(JsonNode value) {
+    static String plain(JsonNode value) {
         return value.isNull() || value.isMissingNode()
                 ? ""
                 : wellFormed(value.isTextual() ? value.textValue() : value.toString());

@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
@@ -15,6 +17,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.spec.EnvironmentSpec;
+import org.steelworks.ops.run.episode.ActionFailures.History;
 import org.steelworks.ops.run.episode.EnvironmentFault.Kind;
 
 /**
@@ -23,13 +26,12 @@ import org.steelworks.ops.run.episode.EnvironmentFault.Kind;
  * thread.
  */
 public final class OpenEnv implements Environment {
-    /** A few failed calls are normal for an untrained model. */
-    private static final int FAILED_CALLS_TO_WARN = 8;
-
     private final OpenEnvServer server;
     private final OpenEnvLimits limits;
     private final OpenEnvWaits waits;
-    private final String field;
+    private final String fields;
+    private final ActionFailures failures = new ActionFailures();
+    private final Set<String> hiddenSolutions = new TreeSet<>();
     private volatile List<OpenEnvSocket> sockets = List.of();
 
     /** The actions of a server without tools, once they are known. */
@@ -37,16 +39,13 @@ public final class OpenEnv implements Environment {
 
     private Duration longestBatch = Duration.ZERO;
     private boolean hasUnequalOpenings;
-    private boolean hasSuccessfulCall;
-    private long failedCalls;
-    private String firstError = "";
 
     private OpenEnv(
             EnvironmentSpec spec, Consumer<Reason> onWait, OpenEnvLimits limits, Map<String, String> variables) {
         this.server = new OpenEnvServer(spec.url(), variables, limits);
         this.limits = limits;
         this.waits = new OpenEnvWaits(server.toString(), limits, onWait);
-        this.field = spec.observation();
+        this.fields = spec.observation();
     }
 
     /**
@@ -67,14 +66,60 @@ public final class OpenEnv implements Environment {
 
     @Override
     public <T> T play(List<Start> starts, Function<Sessions, T> attempt, Runnable onProgress) {
-        Supplier<T> batch = () -> {
-            OpenEnvSessions sessions = new OpenEnvSessions(sockets, waits, field, this::count, onProgress);
-            schemaActions = sessions.begin(starts, schemaActions, server);
+        record Batch<R>(R result, List<History> histories) {}
+        Supplier<Batch<T>> batch = () -> {
+            OpenEnvSessions sessions = begin(starts, onProgress);
             waits.announce(Reason.NONE);
             compareOpenings(starts, sessions.openings());
-            return attempt.apply(sessions);
+            sessions.hiddenSolutions().forEach(hiddenSolutions::add);
+            return new Batch<>(attempt.apply(sessions), sessions.histories());
         };
-        return retry(starts.size(), () -> withSockets(starts.size(), batch, onProgress), onProgress);
+        return retry(
+                starts.size(),
+                () -> {
+                    Batch<T> played = withSockets(starts.size(), batch, onProgress);
+                    requireOnlyBadMoves(played.histories(), onProgress);
+                    return played.result();
+                },
+                onProgress);
+    }
+
+    private OpenEnvSessions begin(List<Start> starts, Runnable onProgress) {
+        OpenEnvSessions sessions = new OpenEnvSessions(sockets, waits, fields, onProgress);
+        schemaActions = sessions.begin(starts, schemaActions, server);
+        return sessions;
+    }
+
+    /** Throws an {@link EnvironmentFault} if a batch's failed actions show a broken server. */
+    private void requireOnlyBadMoves(List<History> batch, Runnable onProgress) {
+        for (History control : failures.onBatch(batch)) {
+            Supplier<History> again = () -> {
+                OpenEnvSessions sessions = begin(List.of(control.start()), onProgress);
+                sessions.step(List.of(control.actions()));
+                return sessions.histories().getFirst();
+            };
+            ActionFailures.brokenBy(control, retry(1, () -> withSockets(1, again, onProgress), onProgress), batch)
+                    .ifPresent(error -> {
+                        throw new EnvironmentFault(
+                                Kind.BROKEN,
+                                "failed for an action that it took before: '" + EnvironmentFault.quote(error) + "'");
+                    });
+        }
+        if (failures.hasOnlyManyFailures()) {
+            throw new EnvironmentFault(Kind.BROKEN, failedForEveryAction());
+        }
+    }
+
+    @Override
+    public void requireWorking() {
+        if (failures.hasOnlyFailedEpisodes()) {
+            throw new RewardFailed("the environment " + server + " " + failedForEveryAction()
+                    + "; look at the server's log, or start from a model that makes a valid move");
+        }
+    }
+
+    private String failedForEveryAction() {
+        return "failed for every action, first with '" + failures.firstError() + "'";
     }
 
     /** A server states its capacity only when it is full, so this opens the sessions. It starts no episode. */
@@ -205,19 +250,16 @@ public final class OpenEnv implements Environment {
         }
     }
 
-    private void count(Reply reply) {
-        hasSuccessfulCall |= !reply.isError();
-        if (reply.isError() && failedCalls++ == 0) {
-            firstError = EnvironmentFault.quote(reply.text());
-        }
-    }
-
     @Override
     public Reason warning() {
         Reason unequal = hasUnequalOpenings ? ReasonCode.ENVIRONMENT_IGNORES_SEED.of(server) : Reason.NONE;
-        return failedCalls >= FAILED_CALLS_TO_WARN && !hasSuccessfulCall
-                ? unequal.and(ReasonCode.ALL_CALLS_FAILED.of(server, firstError))
-                : unequal;
+        Reason errors = failures.hasOnlyManyErrors()
+                ? ReasonCode.ALL_CALLS_FAILED.of(server, failures.firstError())
+                : Reason.NONE;
+        Reason hidden = hiddenSolutions.isEmpty()
+                ? Reason.NONE
+                : ReasonCode.SOLUTION_HIDDEN.of(EnvironmentFault.quote(String.join(",", hiddenSolutions)));
+        return unequal.and(errors).and(hidden);
     }
 
     @Override

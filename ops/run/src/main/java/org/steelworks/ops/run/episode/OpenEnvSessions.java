@@ -8,11 +8,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.steelworks.ops.run.episode.ActionFailures.History;
+import org.steelworks.ops.run.episode.ActionFailures.Result;
+import org.steelworks.ops.run.episode.ActionFailures.Sent;
 import org.steelworks.ops.run.episode.Environment.Action;
 import org.steelworks.ops.run.episode.Environment.Opening;
 import org.steelworks.ops.run.episode.Environment.Reply;
@@ -23,24 +25,19 @@ import org.steelworks.ops.run.episode.EnvironmentFault.Kind;
 final class OpenEnvSessions implements Environment.Sessions {
     private final List<OpenEnvSocket> sockets;
     private final OpenEnvWaits waits;
-    private final String field;
-    private final Consumer<Reply> onReply;
+    private final List<ObservationView> views;
     private final Runnable onProgress;
     private final boolean[] isDone;
     private List<ActionSpace> spaces = List.of();
     private List<Opening> openings = List.of();
+    private List<History> histories = List.of();
+    private int round;
 
-    /** @param field the field of observations that the model sees, or empty for the default */
-    OpenEnvSessions(
-            List<OpenEnvSocket> sockets,
-            OpenEnvWaits waits,
-            String field,
-            Consumer<Reply> onReply,
-            Runnable onProgress) {
+    /** @param fields the fields of observations that the model sees, or empty for the default */
+    OpenEnvSessions(List<OpenEnvSocket> sockets, OpenEnvWaits waits, String fields, Runnable onProgress) {
         this.sockets = sockets;
         this.waits = waits;
-        this.field = field;
-        this.onReply = onReply;
+        this.views = sockets.stream().map(_ -> new ObservationView(fields)).toList();
         this.onProgress = onProgress;
         this.isDone = new boolean[sockets.size()];
     }
@@ -65,7 +62,13 @@ final class OpenEnvSessions implements Environment.Sessions {
             if (other == null) {
                 spaces = lists.stream().map(OpenEnvSessions::listedTools).toList();
             } else {
-                common = fromSchema(server, other);
+                ObjectNode schema = waits.all(List.of(server.actionSchema()), "GET /schema", onProgress)
+                        .getFirst();
+                if (ActionSpace.isForTools(schema)) {
+                    spaces = toolsByMcp(other);
+                } else {
+                    common = ActionSpace.ofSchema(schema);
+                }
                 if (!OpenEnvSocket.errorCode(other).equals("VALIDATION_ERROR")) {
                     // The server took the request for a move.
                     resets = reset(starts);
@@ -78,12 +81,31 @@ final class OpenEnvSessions implements Environment.Sessions {
         List<Opening> opened = new ArrayList<>();
         for (int i = 0; i < sockets.size(); i++) {
             isDone[i] = resets.get(i).path("done").asBoolean();
+            JsonNode observation = resets.get(i).path("observation");
+            String text = views.get(i).first(observation);
+            String error = ObservationRule.reportedError(resets.get(i));
+            if (!error.isEmpty() && (isDone[i] || text.isEmpty())) {
+                throw new EnvironmentFault(
+                        Kind.BROKEN, "could not begin an episode: '" + EnvironmentFault.quote(error) + "'");
+            }
             opened.add(new Opening(
-                    ObservationRule.text(resets.get(i).path("observation"), field),
-                    spaces.get(i).tools().deepCopy()));
+                    text, spaces.get(i).tools().deepCopy(), views.get(i).possibleTasks(observation, text.isBlank())));
         }
         openings = List.copyOf(opened);
+        histories = IntStream.range(0, sockets.size())
+                .mapToObj(i -> new History(starts.get(i), opened.get(i).observation(), new ArrayList<>()))
+                .toList();
         return common;
+    }
+
+    /** What each episode has sent so far. */
+    List<History> histories() {
+        return histories;
+    }
+
+    /** See {@link ObservationView#hiddenSolutions}. */
+    Stream<String> hiddenSolutions() {
+        return views.stream().flatMap(view -> view.hiddenSolutions().stream());
     }
 
     private List<JsonNode> reset(List<Start> starts) {
@@ -105,16 +127,31 @@ final class OpenEnvSessions implements Environment.Sessions {
         return ActionSpace.ofTools(observation.path("tools"));
     }
 
-    /** @param notTools what the server answered to {@code list_tools} */
-    private ActionSpace fromSchema(OpenEnvServer server, JsonNode notTools) {
-        ObjectNode schema = waits.all(List.of(server.actionSchema()), "GET /schema", onProgress)
-                .get(0);
-        if (ActionSpace.isForTools(schema)) {
+    /**
+     * A server whose action is a subclass of {@code CallToolAction} refuses the step {@code list_tools}.
+     *
+     * @param notTools what the server answered to that step
+     */
+    private List<ActionSpace> toolsByMcp(JsonNode notTools) {
+        if (!OpenEnvSocket.errorCode(notTools).equals("VALIDATION_ERROR")) {
             throw OpenEnvSocket.errorCode(notTools).isEmpty()
                     ? EnvironmentFault.foreign("no tools in its reply to list_tools")
                     : OpenEnvSocket.reported(notTools);
         }
-        return ActionSpace.ofSchema(schema);
+        ObjectNode request =
+                JSON.createObjectNode().put("jsonrpc", "2.0").put("id", 1).put("method", "tools/list");
+        return each("tools/list", i -> sockets.get(i).ask("mcp", request)).stream()
+                .map(message -> {
+                    if (!message.at("/data/result/tools").isArray()) {
+                        throw new EnvironmentFault(
+                                Kind.BROKEN,
+                                "could not list its tools: "
+                                        + EnvironmentFault.quote(
+                                                message.path("data").toString()));
+                    }
+                    return ActionSpace.ofTools(message.at("/data/result/tools"));
+                })
+                .toList();
     }
 
     /** Returns the {@code data} of a message that must be an observation. */
@@ -144,14 +181,14 @@ final class OpenEnvSessions implements Environment.Sessions {
         List<List<Reply>> replies = each("an action", i -> sendInOrder(i, actions.get(i)));
         for (int i = 0; i < replies.size(); i++) {
             isDone[i] |= endsEpisode(replies.get(i));
-            replies.get(i).forEach(onReply);
         }
+        round++;
         return replies;
     }
 
     private CompletableFuture<List<Reply>> sendInOrder(int episode, List<Action> actions) {
         if (isDone[episode] && !actions.isEmpty()) {
-            return CompletableFuture.completedFuture(List.of(new Reply("", null, true, false)));
+            return CompletableFuture.completedFuture(List.of(new Reply("", 0.0, true, false)));
         }
         CompletableFuture<List<Reply>> replies = CompletableFuture.completedFuture(List.of());
         for (Action action : actions) {
@@ -170,20 +207,62 @@ final class OpenEnvSessions implements Environment.Sessions {
 
     private CompletableFuture<Reply> send(int episode, Action action) {
         ActionSpace space = spaces.get(episode);
+        ObjectNode step;
         try {
-            return sockets.get(episode).ask("step", space.encode(action)).thenApply(message -> reply(space, message));
+            step = space.encode(action);
         } catch (ActionSpace.Invalid e) {
-            return CompletableFuture.completedFuture(new Reply(String.valueOf(e.getMessage()), null, false, true));
+            Reply refusal = new Reply(String.valueOf(e.getMessage()), null, false, true);
+            return CompletableFuture.completedFuture(noted(episode, action, Result.REFUSED, refusal));
         }
+        return sockets.get(episode)
+                .ask("step", step)
+                .thenCompose(message -> isRaised(message)
+                        ? raisedAgain(episode, step, message)
+                        : CompletableFuture.completedFuture(message))
+                .thenApply(message -> reply(episode, action, message));
     }
 
-    private Reply reply(ActionSpace space, JsonNode message) {
+    private static boolean isRaised(JsonNode message) {
+        return OpenEnvSocket.errorCode(message).equals("EXECUTION_ERROR");
+    }
+
+    /** A bad move fails every time. If the action succeeds now, the server had a fault, and the session's state is unknown. */
+    private CompletableFuture<JsonNode> raisedAgain(int episode, ObjectNode step, JsonNode first) {
+        return sockets.get(episode).ask("step", step).thenApply(second -> {
+            if (!isRaised(second)) {
+                throw OpenEnvSocket.reported(first);
+            }
+            return first;
+        });
+    }
+
+    private Reply reply(int episode, Action action, JsonNode message) {
         if (OpenEnvSocket.errorCode(message).equals("VALIDATION_ERROR")) {
-            return new Reply(ObservationRule.errorText(message.path("data")), null, false, true);
+            Reply refusal = new Reply(ObservationRule.errorText(message.path("data")), null, false, true);
+            return noted(episode, action, Result.REFUSED, refusal);
         }
-        return space.style() == ActionSpace.Style.TOOLS
-                ? ObservationRule.toolReply(observed(message), field)
-                : ObservationRule.reply(observed(message), field);
+        if (isRaised(message) || OpenEnvSocket.isFromValidator(message)) {
+            String error =
+                    isRaised(message) ? ObservationRule.errorText(message.path("data")) : "The action is invalid.";
+            return noted(episode, action, Result.FAILED, new Reply(error, null, true, true));
+        }
+        JsonNode data = observed(message);
+        Reply reply = spaces.get(episode).style() == ActionSpace.Style.TOOLS
+                ? ObservationRule.toolReply(data, views.get(episode))
+                : ObservationRule.reply(data, views.get(episode));
+        Result result = switch (data.at("/observation/error/error_type").asText()) {
+            case "transport_error" ->
+                throw new EnvironmentFault(
+                        Kind.BROKEN, "could not reach a tool: '" + EnvironmentFault.quote(reply.text()) + "'");
+            case "invalid_args" -> Result.REFUSED;
+            default -> reply.isError() ? Result.FAILED : Result.SUCCEEDED;
+        };
+        return noted(episode, action, result, reply);
+    }
+
+    private Reply noted(int episode, Action action, Result result, Reply reply) {
+        histories.get(episode).sent().add(new Sent(round, action, result, reply.text()));
+        return reply;
     }
 
     private <T> List<T> each(String request, IntFunction<CompletableFuture<T>> ask) {

@@ -83,7 +83,7 @@ final class OpenEnvSocket implements WebSocket.Listener {
                 });
     }
 
-    /** Returns the server's next message, which is an error only if the session can continue. */
+    /** Returns the server's next message, which is an error only if the request has caused it. */
     synchronized CompletableFuture<JsonNode> ask(String type, @Nullable JsonNode data) {
         if (fault != null) {
             return CompletableFuture.failedFuture(fault);
@@ -165,7 +165,7 @@ final class OpenEnvSocket implements WebSocket.Listener {
         String code = errorCode(message);
         if (code.equals("CAPACITY_REACHED")) {
             fail(EnvironmentFault.full(message.at("/data/max_sessions").asInt()));
-        } else if (!code.isEmpty() && !REQUEST_ERRORS.contains(code)) {
+        } else if (!code.isEmpty() && !REQUEST_ERRORS.contains(code) && !isFromValidator(message)) {
             fail(reported(message));
         } else {
             CompletableFuture<JsonNode> reply = takePending();
@@ -183,6 +183,12 @@ final class OpenEnvSocket implements WebSocket.Listener {
         return message.path("type").asText().equals("error")
                 ? message.at("/data/code").asText("an error")
                 : "";
+    }
+
+    /** OpenEnv cannot write the error of an action's validator as JSON. It reports that instead, and ends the session. */
+    static boolean isFromValidator(JsonNode message) {
+        return errorCode(message).equals("SESSION_ERROR")
+                && message.at("/data/message").asText().contains("Unable to serialize");
     }
 
     static EnvironmentFault reported(JsonNode error) {

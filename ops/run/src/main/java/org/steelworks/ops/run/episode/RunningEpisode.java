@@ -1,6 +1,7 @@
 package org.steelworks.ops.run.episode;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -53,6 +54,8 @@ final class RunningEpisode {
     private int[] pending;
 
     private Answer lastTurn = new Answer(new int[0], false);
+    private final List<NullRewards.Answered> answered = new ArrayList<>();
+    private List<String> lastTools = List.of();
     private int lastActions;
     private boolean hasEnded;
     private boolean isCutOff;
@@ -112,6 +115,7 @@ final class RunningEpisode {
             return List.of();
         }
         lastActions = Math.max(1, parsed.calls().size());
+        lastTools = parsed.calls().stream().map(ParsedAnswer.Call::name).toList();
         return tools.isEmpty()
                 ? List.of(new Action(null, parsed.content().strip()))
                 : parsed.calls().stream()
@@ -127,7 +131,7 @@ final class RunningEpisode {
             end += Character.isHighSurrogate(text.charAt(end - 1)) ? 1 : 0;
             text = text.substring(0, end) + " […" + (text.length() - end) + " characters…]";
         }
-        return new Reply(text, reply.reward(), reply.isDone(), reply.isError());
+        return new Reply(text, reply.reward(), reply.isDone(), reply.isError(), reply.isFatal());
     }
 
     private long maxChars() {
@@ -140,6 +144,9 @@ final class RunningEpisode {
 
     void addReplies(List<Reply> replies) {
         turns.add(new Turn(ScoreEntry.digest(lastTurn), replies));
+        for (int i = 0; i < replies.size(); i++) {
+            answered.add(new NullRewards.Answered(tools.isEmpty() ? "" : lastTools.get(i), replies.get(i)));
+        }
         if (replies.isEmpty()) {
             hasEnded = true;
             isCutOff = !lastTurn.hasStopToken();
@@ -165,6 +172,30 @@ final class RunningEpisode {
         return List.copyOf(turns);
     }
 
+    List<NullRewards.Answered> answered() {
+        return List.copyOf(answered);
+    }
+
+    /** Whether an action has cost the episode. */
+    boolean isLost() {
+        return !answered.isEmpty() && answered.getLast().reply().fatal();
+    }
+
+    int[] prompt() {
+        return conversation.prompt();
+    }
+
+    /** Whether a message so far contains a text. */
+    boolean shows(String text) {
+        return conversation.messages().findValuesAsText("content").stream()
+                        .anyMatch(shown -> shown.contains(text.strip()))
+                || opening.observation().contains(TextNode.valueOf(text).toString());
+    }
+
+    EpisodePlayer.Task task() {
+        return task;
+    }
+
     String row() {
         return task.row();
     }
@@ -183,8 +214,9 @@ final class RunningEpisode {
     /**
      * @param text that of the last turn
      * @param program the reward program's score, or null without one
+     * @param maxReward the highest reward that the episode may get
      */
-    Episode result(String text, ScoreEntry.@Nullable Score program) {
+    Episode result(String text, ScoreEntry.@Nullable Score program, double maxReward) {
         List<Reply> replies =
                 turns.stream().flatMap(turn -> turn.replies().stream()).toList();
         double total = 0;
@@ -198,7 +230,7 @@ final class RunningEpisode {
                 isRewarded = true;
             }
         }
-        total += program == null ? 0 : program.reward();
+        total = Math.min(maxReward, total + (program == null ? 0 : program.reward()));
         if (!Double.isFinite(total)) {
             throw new RewardFailed(
                     "the rewards of an episode add up to " + total + ": make the environment's rewards smaller");
@@ -209,7 +241,10 @@ final class RunningEpisode {
                 completion.stream().mapToInt(Integer::intValue).toArray(),
                 isCutOff,
                 new ScoredAnswer(
-                        text, total, total > 0 ? Verdict.RIGHT : failed, program == null ? List.of() : program.parts()),
+                        text,
+                        total,
+                        total > 0 && !isLost() ? Verdict.RIGHT : failed,
+                        program == null ? List.of() : program.parts()),
                 new Episode.Dialogue(
                         conversation.messages(),
                         promptMessages,

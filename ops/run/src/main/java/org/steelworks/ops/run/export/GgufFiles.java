@@ -22,10 +22,12 @@ import org.steelworks.checkpoint.gguf.GgufType;
 import org.steelworks.checkpoint.gguf.GgufVocabulary;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.checkpoint.huggingface.WeightsId;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.Store;
 import org.steelworks.core.device.Trust;
+import org.steelworks.core.model.ParameterTable;
 import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.run.trust.TrustText;
@@ -107,7 +109,7 @@ public record GgufFiles(Path file, Path modelfile, long bytes, double bitsPerWei
     }
 
     /**
-     * Runs the checks of {@link #export} on a model, and reads no weight.
+     * Runs the checks of {@link #export} on a model. It reads only the weights of its {@link WeightsId}.
      *
      * @param name the name of the GGUF file
      */
@@ -126,6 +128,7 @@ public record GgufFiles(Path file, Path modelfile, long bytes, double bitsPerWei
                     + ": give one with --tokenizer");
         }
         requireQuotable(name);
+        WeightsId weights = WeightsId.of(ParameterTable.of(model.spec()), model.source());
         GgufTokenizer ggufTokenizer = GgufTokenizer.read(conventions.withTokenIds(model.spec()), conventions);
         List<String> notes = new ArrayList<>(ggufTokenizer.notes());
         GgufSampling sampling = GgufSampling.of(conventions.forExport().generationConfig());
@@ -133,13 +136,19 @@ public record GgufFiles(Path file, Path modelfile, long bytes, double bitsPerWei
                 .getBytes(StandardCharsets.UTF_8);
         Map<String, Object> metadata =
                 new HashMap<>(sampling.metadata(model.spec().maxPositions()));
+        metadata.put(WeightsId.KEY, weights.toString());
         trust.ifPresent(known -> {
             metadata.put("steelworks.trust.state", known.state().key());
             metadata.put("steelworks.trust.description", TrustText.forExport(known));
         });
         String modelName = ggufTokenizer.stripping().modelName(title, notes::add);
-        GgufExport export =
-                new GgufExport(modelName, licence, metadata, architecture, ggufTokenizer.vocabulary(), type);
+        GgufExport export = new GgufExport(
+                modelName,
+                licence,
+                metadata,
+                architecture,
+                ggufTokenizer.vocabulary().marking(weights),
+                type);
         return new Plan(export, text, ggufTokenizer, notes);
     }
 
@@ -197,27 +206,28 @@ public record GgufFiles(Path file, Path modelfile, long bytes, double bitsPerWei
                 vocabulary.chatTemplate() == null ? Optional.of("{{ .Prompt }}") : ggufTokenizer.ollamaTemplate();
         template.ifPresent(
                 goTemplate -> text.append("TEMPLATE \"\"\"").append(goTemplate).append("\"\"\"\n"));
+        ggufTokenizer.ollamaSystem().ifPresent(system -> text.append("SYSTEM \"\"\"" + quotable(system) + "\"\"\"\n"));
         ggufTokenizer.stops().stream()
                 .filter(stop -> !UNQUOTABLE.matcher(stop).find())
                 .forEach(stop -> text.append("PARAMETER stop \"").append(stop).append("\"\n"));
         return text.toString();
     }
 
-    /**
-     * Builds the LICENSE commands. Triple quotes and invisible characters are replaced, because a Modelfile has no
-     * escapes and Ollama drops invisible characters.
-     */
+    /** Replaces triple quotes and invisible characters, because a Modelfile has no escapes and Ollama drops the latter. */
+    private static String quotable(String text) {
+        return text.replaceAll("\\R", "\n")
+                .replaceAll("[\\p{C}\\p{Z}&&[^\\n\\t]]", " ")
+                .replace("\"\"\"", "'''");
+    }
+
     private static String licenceCommands(ModelLicence licence, List<String> notes) {
         StringBuilder commands = new StringBuilder();
         licence.files().forEach((name, bytes) -> {
             try {
-                String text = StandardCharsets.UTF_8
+                String text = quotable(StandardCharsets.UTF_8
                         .newDecoder()
                         .decode(ByteBuffer.wrap(bytes))
-                        .toString()
-                        .replaceAll("\\R", "\n")
-                        .replaceAll("[\\p{C}\\p{Z}&&[^\\n\\t]]", " ")
-                        .replace("\"\"\"", "'''");
+                        .toString());
                 commands.append("LICENSE \"\"\"\n").append(text.stripTrailing()).append("\n\"\"\"\n");
             } catch (CharacterCodingException e) {
                 notes.add("the Modelfile leaves out " + name
@@ -240,10 +250,6 @@ public record GgufFiles(Path file, Path modelfile, long bytes, double bitsPerWei
         if (!vocabulary.omittedEosTokenIds().isEmpty()) {
             notes.add("GGUF stores three end tokens, so llama.cpp may not stop at the ids "
                     + vocabulary.omittedEosTokenIds());
-        }
-        if (vocabulary.chatTemplate() != null && ggufTokenizer.ollamaTemplate().isEmpty()) {
-            notes.add("the chat template could not be translated for Ollama: add a TEMPLATE to the Modelfile;"
-                    + " llama.cpp uses the template in the GGUF file");
         }
         return notes;
     }

@@ -24,6 +24,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.finetune.example.TemplateRule;
 import org.steelworks.eval.inference.ModelConventions;
 import org.steelworks.text.bpe.Vocabulary;
+import org.steelworks.text.chat.ModelTemplate;
 import org.steelworks.text.tokens.ChatTemplateText;
 import org.steelworks.text.tokens.Tokenizer;
 import org.steelworks.text.tokens.TokenizerDefinition;
@@ -32,12 +33,14 @@ import org.steelworks.text.tokens.TokenizerDefinition;
  * A tokenizer and chat template converted for llama.cpp and Ollama.
  *
  * @param ollamaTemplate empty if the model has no chat template, or if it cannot be translated
+ * @param ollamaSystem the default system message, if Ollama ignores the template and so needs it separately
  * @param stops the texts of the end tokens, for the Modelfile
  * @param notes warnings about behaviour that will differ in llama.cpp or Ollama, one sentence each
  */
 record GgufTokenizer(
         GgufVocabulary vocabulary,
         Optional<String> ollamaTemplate,
+        Optional<String> ollamaSystem,
         List<String> stops,
         StrippingRule stripping,
         List<String> notes) {
@@ -99,12 +102,21 @@ record GgufTokenizer(
             String eosText = text(tokens, eosTokenIds.isEmpty() ? -1 : eosTokenIds.get(0));
             String jinja =
                     chat.map(rule -> rule.jinja(bosText, eosText, notes::add)).orElse(null);
-            Optional<String> ollama = chat.flatMap(LlamaCppPromptRule::parsed)
+            Optional<ModelTemplate> parsed = chat.flatMap(LlamaCppPromptRule::parsed);
+            boolean ollamaRenders = mapping.has(GgufMapping.Feature.OLLAMA_RENDERS);
+            Optional<String> ollama = parsed.filter(_ -> !ollamaRenders)
                     .flatMap(modelTemplate -> OllamaTemplate.of(
                             modelTemplate, jinja, addedBos, LocalDateTime.now(ZoneId.systemDefault()), notes::add));
+            if (jinja != null && ollama.isEmpty()) {
+                notes.add(
+                        ollamaRenders
+                                ? "Ollama ignores this family's chat template, writes the prompts itself, and thinks by default: send think: false or reasoning_effort: none unless the model was trained to think, and compare with steel check"
+                                : "the chat template could not be translated for Ollama: add a TEMPLATE to the Modelfile; llama.cpp uses the template in the GGUF file");
+            }
             return new GgufTokenizer(
                     new GgufVocabulary(segmentation, tokens, bos, addBos, eosTokenIds, jinja),
                     ollama,
+                    parsed.filter(_ -> ollamaRenders).flatMap(ModelTemplate::defaultSystem),
                     stops(tokens, eosTokenIds, tokenizer),
                     stripping,
                     notes);
@@ -147,9 +159,10 @@ record GgufTokenizer(
     }
 
     /** The template that {@code steel generate --chat} uses, unless that is the plain format of a base model. */
-    private static Optional<ChatTemplateText> chatTemplate(Tokenizer tokenizer, ModelConventions conventions) {
+    private static Optional<ChatTemplateText> chatTemplate(Tokenizer tokenizer, ModelConventions conventions)
+            throws IOException {
         return conventions
-                .template()
+                .exportedTemplate(tokenizer)
                 .or(() -> Optional.of(TemplateRule.QWEN).filter(qwen -> TemplateRule.hasChatMl(tokenizer)));
     }
 

@@ -17,6 +17,7 @@ import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.SourceFolder;
 import org.steelworks.checkpoint.huggingface.TokenizerFiles;
 import org.steelworks.checkpoint.huggingface.WeightSource;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
@@ -25,6 +26,7 @@ import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.remote.hub.RecordedModels;
 import org.steelworks.ops.run.folder.RunFolder;
 import org.steelworks.ops.run.start.RunTokenizer;
+import org.steelworks.ops.run.trust.TrustText;
 
 /**
  * Exports a model with its tokenizer, chat settings, licence and model card.
@@ -32,11 +34,13 @@ import org.steelworks.ops.run.start.RunTokenizer;
  * @param checkpoint a model folder, a checkpoint or a run
  * @param base the base model of an adapter, or null for the one that it names
  * @param tokenizer a tokenizer folder, or null for the run's own
+ * @param allowsDoubtful whether weights that may be wrong are exported too
  */
-public record ModelExporter(Path checkpoint, Path base, Path tokenizer, ModelEdits edits, Listener log) {
+public record ModelExporter(
+        Path checkpoint, Path base, Path tokenizer, ModelEdits edits, boolean allowsDoubtful, Listener log) {
     /** Creates an exporter that leaves the model as it is. */
     public ModelExporter(Path checkpoint, Path base, Path tokenizer, Listener log) {
-        this(checkpoint, base, tokenizer, ModelEdits.NONE, log);
+        this(checkpoint, base, tokenizer, ModelEdits.NONE, false, log);
     }
 
     /** Receives the messages and the progress of an export, which closes it at its end. */
@@ -59,8 +63,7 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, ModelEdi
         try (log;
                 ModelFolder model = ModelFolder.open(checkpoint, base);
                 ExportedModel exported = unedited(model)) {
-
-            exported.edit(edits, base);
+            edit(exported);
             Path tokenizerDir = exported.tokenizer();
             ModelCard card = exported.card(title, scoreFolders(scores));
             ModelExport.Settings settings =
@@ -118,8 +121,7 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, ModelEdi
         try (log;
                 ModelFolder model = ModelFolder.open(checkpoint, base);
                 ExportedModel exported = unedited(model)) {
-
-            exported.edit(edits, base);
+            edit(exported);
             return GgufFiles.export(
                     title,
                     exported.licence(),
@@ -129,6 +131,14 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, ModelEdi
                     exported.conventions(),
                     type,
                     target);
+        }
+    }
+
+    /** A mean has the worst state of its parts, so the check follows the edits. */
+    private void edit(ExportedModel exported) throws IOException {
+        exported.edit(edits, base);
+        if (!allowsDoubtful && exported.trust().filter(Trust::isDoubtful).isPresent()) {
+            throw new IOException(TrustText.refusal("steel export"));
         }
     }
 

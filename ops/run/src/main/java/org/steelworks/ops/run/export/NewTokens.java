@@ -178,8 +178,8 @@ final class NewTokens {
             }
         }
         if (!garbled.isEmpty()) {
-            log.accept("warning: this tokenizer decodes some new tokens to other text, also in transformers, because"
-                    + " it uses their letters for bytes or spaces. Leave them out if the model must generate them: "
+            throw new IllegalArgumentException("this tokenizer would decode some new tokens to other text, also in"
+                    + " transformers, because it uses their letters for bytes or spaces. Remove their lines: "
                     + examples(garbled));
         }
     }

@@ -4,8 +4,12 @@ import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -34,6 +38,7 @@ import org.steelworks.ops.run.curves.RewardSignal;
 import org.steelworks.ops.run.folder.FolderLock;
 import org.steelworks.ops.run.folder.RunDataFile;
 import org.steelworks.ops.run.folder.RunFolder;
+import org.steelworks.ops.run.identity.InputRecord;
 import org.steelworks.ops.run.recipe.FolderRecipe;
 import org.steelworks.ops.run.recipe.UncorrectedSteps;
 import org.steelworks.ops.run.start.InitialModelCopy;
@@ -44,7 +49,11 @@ import org.steelworks.ops.run.start.RunTokenizer;
  * which they open and close. Confined to the {@link RunIoThread}, except for {@link #start}.
  */
 final class OpenRun {
-    /** What exists before the folder is open. */
+    /**
+     * What exists before the folder is open.
+     *
+     * @param lastShardCheck see {@link RunFiles#checkShardsAtEnd}
+     */
     record Setup(
             RunFolder folder,
             ShardIntegrityTracker.Setup shards,
@@ -54,7 +63,8 @@ final class OpenRun {
             FlushSchedule schedule,
             ReplicationBarrier gate,
             RunEvents events,
-            Supplier<CheckpointBackup> backup) {}
+            Supplier<CheckpointBackup> backup,
+            Supplier<CompletionStage<Void>> lastShardCheck) {}
 
     /** What earlier coordinators have left: the newest valid checkpoint and the audits. */
     record Found(Optional<CheckpointMetadata> checkpoint, AuditRecord audits) {
@@ -144,7 +154,7 @@ final class OpenRun {
                 folder.data().record().hasPending(),
                 chapter(found),
                 files.validationMissing(),
-                requiredRollback(found.audits()),
+                requiredRollback(found),
                 found.audits(),
                 uncorrected.isPresent() && files.lastLedgerStep() > 0);
     }
@@ -158,12 +168,25 @@ final class OpenRun {
     }
 
     /** Returns the unfinished rollback that goes furthest back, or null. */
-    private @Nullable PendingRollback requiredRollback(AuditRecord audited) {
-        return Stream.concat(
+    private @Nullable PendingRollback requiredRollback(Found found) {
+        return Stream.of(
                         Stream.ofNullable(shardIntegrity.pendingRollback()),
-                        Stream.ofNullable(audited.rollback()).map(AuditRecord.Rollback::toPending))
+                        Stream.ofNullable(found.audits().rollback()).map(AuditRecord.Rollback::toPending),
+                        rewardChange(found.savedStep()).stream())
+                .flatMap(Function.identity())
                 .min(Comparator.comparingLong(PendingRollback::lastGoodStep))
                 .orElse(null);
+    }
+
+    /** A changed reward program ends its chapter, unless the run has no step left to train. */
+    private Optional<PendingRollback> rewardChange(long savedStep) {
+        InputRecord inputs = InputRecord.read(folder.dir());
+        long lastStep = files.lastRecordedStep();
+        return Objects.equals(inputs.rewardChangedIn(), files.chapter().number())
+                        && Objects.equals(inputs.rewardChangedAfter(), lastStep)
+                        && savedStep < setup.shards().steps()
+                ? Optional.of(new PendingRollback(lastStep, ReasonCode.REWARD_CHANGED.of(), List.of()))
+                : Optional.empty();
     }
 
     /** Returns the current chapter, with the newest checkpoint's fingerprint if the ledger records none. */
@@ -185,10 +208,17 @@ final class OpenRun {
         ActorRef<CheckpointKeeper.Command> keeper = host.spawn(
                 CheckpointKeeper.create(
                         checkpoints.publisher(),
-                        step -> io.runFor(done -> commits.awaitDurable(step, done)),
+                        step -> awaitPublication(step, io),
                         CheckpointKeeper.TemporaryFolderPolicy.KEEP),
                 "checkpoint-keeper");
         return new CheckpointSaves(folder, keeper, answers);
+    }
+
+    private CompletionStage<Long> awaitPublication(long step, RunIoThread io) {
+        CompletionStage<Long> durable = io.runFor(done -> commits.awaitDurable(step, done));
+        return step < setup.shards().steps()
+                ? durable
+                : durable.thenCompose(reached -> setup.lastShardCheck().get().thenApply(_ -> reached));
     }
 
     void onNewGeneration(Base base) throws IOException {

@@ -57,6 +57,7 @@ public final class RunFiles implements RunStorage {
     private final CompletableFuture<Done> closed = new CompletableFuture<>();
     private volatile CheckpointBackup backup = CheckpointBackup.NONE;
     private volatile Supplier<CompletionStage<Void>> beforeClosing = () -> CompletableFuture.completedFuture(null);
+    private volatile Supplier<CompletionStage<Void>> lastShardCheck = () -> CompletableFuture.completedFuture(null);
     /** Present in replay-only mode, which stores no audits, answers or completion event. */
     private Optional<Chapter> replayedChapter = Optional.empty();
 
@@ -101,8 +102,17 @@ public final class RunFiles implements RunStorage {
         this.gate = new ReplicationBarrier(replication);
         this.generation = new CurrentGeneration(clock);
         this.events = new RunEvents(folder, clock, generation, eventListener);
-        this.setup =
-                new OpenRun.Setup(folder, shardSetup, clock, nanoTime, lockWait, schedule, gate, events, () -> backup);
+        this.setup = new OpenRun.Setup(
+                folder,
+                shardSetup,
+                clock,
+                nanoTime,
+                lockWait,
+                schedule,
+                gate,
+                events,
+                () -> backup,
+                () -> lastShardCheck.get());
     }
 
     // ---- opening
@@ -123,6 +133,14 @@ public final class RunFiles implements RunStorage {
     /** Makes the run look in the backup too, whenever it returns to a checkpoint. */
     public void restoreFrom(CheckpointBackup source) {
         backup = source;
+    }
+
+    /**
+     * Delays the publication of the last checkpoint until this check of the shards has ended. So no crash can skip the
+     * check, and the checkpoints for a rollback still exist.
+     */
+    public void checkShardsAtEnd(Supplier<CompletionStage<Void>> check) {
+        lastShardCheck = check;
     }
 
     @Override

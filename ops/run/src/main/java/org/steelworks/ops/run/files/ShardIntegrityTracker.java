@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -142,7 +143,23 @@ public final class ShardIntegrityTracker {
     // ---- the background check
 
     public Check nextCheck() {
-        int index = checks.nextShardIndex % shards().size();
+        return check(checks.nextShardIndex % shards().size());
+    }
+
+    /** Returns the check of a training shard that the run may have read since its last check, if there is one. */
+    public Optional<Check> nextUnchecked() {
+        int count = shards().size();
+        int first = checks.nextShardIndex;
+        return IntStream.range(first, first + count)
+                .map(index -> index % count)
+                .filter(index -> !rollbackPending
+                        && index >= setup.validation().size()
+                        && checks.verifiedThroughStep.get(index) < reached)
+                .mapToObj(this::check)
+                .findFirst();
+    }
+
+    private Check check(int index) {
         Set<String> nodes = checks.lastStepByFeedNode.keySet().stream()
                 .filter(name -> checks.lastStepByFeedNode.get(name) >= checks.verifiedThroughStep.get(index))
                 .collect(Collectors.toSet());

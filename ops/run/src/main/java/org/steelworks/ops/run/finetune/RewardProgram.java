@@ -12,8 +12,8 @@ import org.steelworks.core.spec.FeedbackSpec;
 import org.steelworks.data.finetune.row.InputReport;
 
 /**
- * Asks a user's reward program, and gives it three attempts at each answer. Unless there is a {@link #warning}, no other
- * output can have been taken for a reward, so a later failure casts no doubt on it. Not thread-safe.
+ * Asks a user's reward program, and gives it three attempts at each answer. No other output can
+ * have been taken for a reward, so a later failure casts no doubt on it. Not thread-safe.
  */
 final class RewardProgram implements AutoCloseable {
     private static final int MAX_ATTEMPTS = 3;
@@ -70,7 +70,7 @@ final class RewardProgram implements AutoCloseable {
 
     /** Returns what the user must know about the rewards so far, or an empty reason. */
     Reason warning() {
-        return program.hasUnconfirmedReplies()
+        return program.restartsForEachLine()
                 ? ReasonCode.REWARD_UNCONFIRMED.of(
                         InputReport.escapeControlCharacters(ChildProcess.truncate(command.toString())))
                 : Reason.NONE;

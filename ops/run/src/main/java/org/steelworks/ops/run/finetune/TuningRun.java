@@ -245,11 +245,12 @@ public final class TuningRun {
         RunTokenizer.ensureCopied(tokenizer, dir);
         RowsRequest request = TuningExamples.request(spec, model);
         ExampleRows.checkTemplate(request);
+        List<String> classes = TuningExamples.classes(spec);
         ModelConventions conventions;
         Set<Integer> ends;
         try (Tokenizer opened = Tokenizer.open(tokenizer)) {
-            conventions =
-                    model.conventions().recordFineTuning(request.template(), TuningExamples.classes(spec), opened, dir);
+            conventions = model.conventions()
+                    .recordFineTuning(request.template(), classes, spec.traits().hasEnvironment(), opened, dir);
             ends = RolloutEnds.of(conventions, opened);
         }
         // A fork may begin to sample, so every student records its end tokens.
@@ -270,6 +271,11 @@ public final class TuningRun {
             // Store zeros as reference scores. A run that needs a reference model evaluates it in each step.
             rows = ExampleRows.write(
                     request, spec.data().order(), folder, (tokens, count) -> new double[count], progress);
+        }
+        if (rows.examples().input().hasTools()) {
+            try (Tokenizer opened = Tokenizer.open(tokenizer)) {
+                model.conventions().recordFineTuning(request.template(), classes, true, opened, dir);
+            }
         }
         List<Integer> extraEosIds = spec.kind().hasRewards() ? RolloutEnds.toList(ends, initialWeights) : List.of();
         write(

@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.steelworks.checkpoint.ledger.StepLedgerReader;
+import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.ModelConfigReader;
@@ -90,8 +92,14 @@ public final class RunInputs {
         Optional<String> known = inputs.record.digest(REWARD_COMMAND);
         Optional<String> current = inputs.program().digest();
         if (current.isPresent() && !current.equals(known) && TuningRun.isPrepared(dir)) {
-            Long changedAfter = known.isPresent() ? Long.valueOf(FolderRecipe.steps(dir)) : null;
-            inputs.record.withReward(current.get(), changedAfter).write(dir);
+            long steps = FolderRecipe.steps(dir);
+            long chapter = StepLedgerReader.chapter(new DirectoryStore(dir), "").number();
+            inputs.record
+                    .withReward(
+                            current.get(),
+                            known.isPresent() ? steps : null,
+                            known.isPresent() && steps > 0 ? chapter : null)
+                    .write(dir);
         }
         return warnings;
     }
@@ -143,7 +151,7 @@ public final class RunInputs {
         if (rewardChanged || (record.rewardChangedAfter() != null && record.rewardChangedAfter() >= steps)) {
             warnings.add(
                     "the reward program " + DisplayName.of(program().location()) + " has changed after step " + steps
-                            + ". Later rewards may not be comparable, and a replay of earlier steps needs the earlier program");
+                            + ". Later steps form a new chapter, whose rewards may not be comparable. A replay of earlier steps needs the earlier program");
         }
         return warnings;
     }

@@ -25,12 +25,15 @@ import org.steelworks.core.spec.RunSpec;
  *
  * @param digests by the keys of {@link FixedRecipeKeys#inputs}. That of the reward program is the latest one
  * @param rewardChangedAfter the run's last step when the reward program last changed, or null
+ * @param rewardChangedIn the chapter that this change ends, or null
  */
 public record InputRecord(
-        Map<String, String> digests, @Nullable Long rewardChangedAfter) {
+        Map<String, String> digests,
+        @Nullable Long rewardChangedAfter,
+        @Nullable Long rewardChangedIn) {
     private static final String FOLDER = "examples";
     private static final String FILE = "inputs.json";
-    private static final InputRecord EMPTY = new InputRecord(Map.of(), null);
+    private static final InputRecord EMPTY = new InputRecord(Map.of(), null, null);
 
     public InputRecord {
         digests = new TreeMap<>(digests);
@@ -60,7 +63,7 @@ public record InputRecord(
         }
         Map<String, String> digests = new TreeMap<>();
         found.forEach((key, digest) -> digest.ifPresent(known -> digests.put(key, known)));
-        return new InputRecord(digests, null);
+        return new InputRecord(digests, null, null);
     }
 
     /** Reads a run's record. Runs of earlier releases have none, and any run can resume without it. */
@@ -80,10 +83,10 @@ public record InputRecord(
         return Optional.ofNullable(digests.get(key));
     }
 
-    public InputRecord withReward(String digest, @Nullable Long changedAfter) {
+    public InputRecord withReward(String digest, @Nullable Long changedAfter, @Nullable Long changedIn) {
         Map<String, String> updated = new TreeMap<>(digests);
         updated.put(FixedRecipeKeys.REWARD_COMMAND, digest);
-        return new InputRecord(updated, changedAfter);
+        return new InputRecord(updated, changedAfter, changedIn);
     }
 
     /** Replaces the file atomically, so a fork never changes the file that it shares with its parent. */

@@ -42,7 +42,7 @@ public final class LiveEpisodes implements EpisodeRunner {
     private final Set<String> warned = new HashSet<>();
 
     /** 0 until the environment was asked. */
-    private int batchSize;
+    private int capacity;
 
     private boolean hasPlayed;
     private boolean hasReward;
@@ -98,18 +98,20 @@ public final class LiveEpisodes implements EpisodeRunner {
 
     @Override
     public int batchSize(GenerationQueue queue) {
-        return batchSize(Math.max(MIN_BATCH, queue.batchSize()));
+        // With fewer, some bad moves could look like a broken environment.
+        return Math.max(MIN_BATCH, capacity(queue));
     }
 
-    private int batchSize(int wanted) {
-        if (batchSize == 0) {
-            batchSize = environment.capacity(wanted, LiveEpisodes::cancelIfInterrupted);
-            if (batchSize < wanted) {
-                messages.accept("The environment holds " + batchSize + (batchSize == 1 ? " episode" : " episodes")
+    private int capacity(GenerationQueue queue) {
+        int wanted = Math.max(MIN_BATCH, queue.batchSize());
+        if (capacity == 0) {
+            capacity = environment.capacity(wanted, LiveEpisodes::cancelIfInterrupted);
+            if (capacity < wanted) {
+                messages.accept("The environment holds " + capacity + (capacity == 1 ? " episode" : " episodes")
                         + " at a time. With a max_concurrent_envs of " + wanted + ", the model would generate faster");
             }
         }
-        return batchSize;
+        return capacity;
     }
 
     @Override
@@ -118,11 +120,12 @@ public final class LiveEpisodes implements EpisodeRunner {
                 ? List.of()
                 : play(
                         starts,
-                        batchSize(queue),
+                        capacity(queue),
                         batch -> new QueuePolicy(
                                 queue,
                                 stopIds,
                                 request -> batch.get(request.task()).sampling()));
+        environment.requireWorking();
         hasPlayed |= !episodes.isEmpty();
         hasReward |= episodes.stream().anyMatch(episode -> episode.dialogue().isRewarded());
         return episodes;

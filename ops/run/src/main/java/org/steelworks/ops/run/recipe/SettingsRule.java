@@ -229,8 +229,8 @@ public final class SettingsRule {
                         "Pack other documents for validation, or split one corpus with steel pack --part"));
     }
 
-    /** Warns if weights are trained with settings that they were not made for, although their shapes fit. */
-    public static Optional<Warning> checkStartingModel(ModelSpec model, ModelSpec start) {
+    /** Returns why weights may not be trained with settings that they were not made for, although their shapes fit. */
+    public static Optional<String> checkStartingModel(ModelSpec model, ModelSpec start) {
         Map<String, Function<ModelSpec, Object>> keys = new LinkedHashMap<>();
         keys.put("num_attention_heads", spec -> spec.attention().heads());
         keys.put("num_key_value_heads", spec -> spec.attention().kvHeads());
@@ -275,10 +275,10 @@ public final class SettingsRule {
                 .collect(Collectors.joining(", and "));
         return differences.isEmpty()
                 ? Optional.empty()
-                : warning(
-                        "model.config",
-                        "it differs from that of model.init: " + differences + ", so the first loss will be higher",
-                        "Unless you intend that, name the config.json of model.init");
+                : Optional.of(
+                        "model.config differs from that of model.init: " + differences + ". Name the config.json of"
+                                + " model.init. To change these settings on purpose, edit them in a copy of the model's folder,"
+                                + " and name that copy in both keys");
     }
 
     private static List<Integer> layers(ModelSpec model, IntPredicate condition) {

@@ -74,9 +74,11 @@ public sealed interface RunTokens {
         Recipe decided = AutoKeys.ofNewRun(recipe, OptionalInt.of(tokens.ignoreIndex()));
         List<Warning> warnings = new ArrayList<>(result.warnings());
         warnings.addAll(TeacherTokens.check(recipe.training(), tokens));
-        sources.start()
-                .flatMap(start -> SettingsRule.checkStartingModel(model, start.spec()))
-                .ifPresent(warnings::add);
+        Optional<String> misfit =
+                sources.start().flatMap(start -> SettingsRule.checkStartingModel(model, start.spec()));
+        if (misfit.isPresent()) {
+            throw new InvalidShard(misfit.get());
+        }
         if (tokens.tokenizer() != null) {
             TokenizerFiles.autoTokenizer(Path.of(tokens.tokenizer()))
                     .caveat(model)

@@ -80,6 +80,11 @@ public final class TrustText {
                 "warning: " + subject + " is doubtful: " + trust.reason().english() + advice));
     }
 
+    /** Returns why a doubtful model is not handed out. The warning about it has said how to repair it. */
+    public static String refusal(String command) {
+        return "the model is doubtful. To use it anyway, run " + command + " with --allow-doubtful";
+    }
+
     /** Describes a state without the names of machines, jobs or folders, because an exported file may be published. */
     public static String forExport(Trust trust) {
         return switch (trust.state()) {

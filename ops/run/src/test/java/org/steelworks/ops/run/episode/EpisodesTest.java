@@ -8,14 +8,17 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.reward.Episode;
 import org.steelworks.core.reward.EpisodePlayer.Task;
 import org.steelworks.core.reward.Policy;
@@ -85,6 +88,46 @@ class EpisodesTest {
                 .containsExactly("D.", "A.(a)B.", "A.(a)too lo", "AAAA.", "AAAx.(aaa)x", "Aunfinish");
         assertThat(group).extracting(Episode::isCutOff).containsExactly(false, true, true, true, true, true);
         assertThat(group).extracting(episode -> episode.score().reward()).containsExactly(4.0, 3.0, 1.0, 4.0, 3.0, 0.0);
+    }
+
+    @Test
+    void shouldGiveALostEpisodeTheLowestRewardOfItsGroup() {
+        List<Episode> group = play("CX.|never.", "A.|so.", "B.|so.");
+
+        assertThat(group).extracting(episode -> episode.score().reward()).containsExactly(1.0, 1.0, 2.0);
+        assertThat(group.get(0).score().verdict()).isEqualTo(Verdict.WRONG);
+    }
+
+    @Test
+    void shouldFailBeforeItRecordsAFailedReward() {
+        assertThatThrownBy(() -> play("D.", "N."))
+                .isInstanceOf(RewardFailed.class)
+                .hasMessageContaining("http://127.0.0.1:1 ended an episode with the reward null");
+    }
+
+    @Test
+    void shouldRefuseATaskThatTheModelDoesNotSee() {
+        world.possibleTasks = Map.of("metadata.question", "Why is that?");
+        assertThatThrownBy(() -> play("no."))
+                .isInstanceOf(RewardFailed.class)
+                .hasMessageContaining("grpo.environment.observation metadata.question");
+
+        world.observation = "{\"Why is that?\"}";
+        assertThat(play("no.")).hasSize(1);
+    }
+
+    @Test
+    void shouldWarnUntilATaskBeginsDifferently() {
+        Episodes episodes = episodes();
+        IntFunction<Reason> warningAfter = seed -> {
+            episodes.playLive(List.of(new Task(seed, ROW, 1)), policy(1, "no."), () -> {});
+            return episodes.warning();
+        };
+
+        assertThat(IntStream.of(1, 2, 2, 3).mapToObj(warningAfter))
+                .containsExactly(Reason.NONE, Reason.NONE, Reason.NONE, ReasonCode.TASKS_BEGIN_ALIKE.of());
+        world.observation = "run";
+        assertThat(warningAfter.apply(4)).isEqualTo(Reason.NONE);
     }
 
     @Test
@@ -261,6 +304,7 @@ class EpisodesTest {
         boolean hasTools = true;
         String observation = "go";
         List<Start> starts = List.of();
+        Map<String, String> possibleTasks = Map.of();
         int attempts;
 
         @Override
@@ -271,7 +315,7 @@ class EpisodesTest {
             return attempt.apply(new Sessions() {
                 @Override
                 public List<Opening> openings() {
-                    return Collections.nCopies(given.size(), new Opening(observation, tools));
+                    return Collections.nCopies(given.size(), new Opening(observation, tools, possibleTasks));
                 }
 
                 @Override
@@ -294,6 +338,8 @@ class EpisodesTest {
         private static Reply reply(char letter) {
             return switch (letter) {
                 case 'E' -> new Reply("e", null, false, true);
+                case 'X' -> new Reply("x", null, true, true);
+                case 'N' -> new Reply("n", null, true, false);
                 case 'H' -> new Reply("h".repeat(1_000_000), null, false, false);
                 case 'R' -> new Reply(Character.toString('0' + new Random().nextInt(10)), Math.random(), false, false);
                 default ->

@@ -61,9 +61,22 @@ class OpenEnvFaultsTest {
         await().atMost(Duration.ofMinutes(1)).until(() -> server.openSessions() == 0);
     }
 
-    @ParameterizedTest
-    @CsvSource({"DISCONNECT, a connection", "EXECUTION_ERROR, reported EXECUTION_ERROR: 'the game crashed'"})
-    void shouldPlayAgainTwiceAndThenFail(Fault fault, String problem) {
+    @Test
+    void shouldPlayAgainAfterAnErrorThatDoesNotRecur() {
+        try (Environment environment = connect(SHORT_PAUSES)) {
+            server.failActions(Fault.EXECUTION_ERROR, 1);
+
+            assertThat(replies(environment, move("a"))).isEqualTo(SCORE);
+            assertThat(waits(ReasonCode.ENVIRONMENT_RETRIED))
+                    .singleElement()
+                    .matches(reason -> reason.english().contains("reported EXECUTION_ERROR: 'the game crashed'"));
+        }
+    }
+
+    @Test
+    void shouldPlayAgainTwiceAndThenFail() {
+        Fault fault = Fault.DISCONNECT;
+        String problem = "a connection";
         try (Environment environment = connect(SHORT_PAUSES)) {
             server.failActions(fault, 2);
             assertThat(replies(environment, move("a"))).isEqualTo(SCORE);

@@ -63,6 +63,8 @@ class OpenEnvPackageTest {
             playWords(server.url() + "/words/");
             playGrid(server.url() + "/grid");
             readFiles(server.url() + "/files");
+            handIn(server.url() + "/ledger");
+            guessNumbers(server.url() + "/arena");
             try (Environment environment = connect(server.url() + "/none")) {
                 assertThatThrownBy(() -> replies(environment)).hasMessageContaining("give the base URL");
             }
@@ -99,8 +101,10 @@ class OpenEnvPackageTest {
                             new Reply("NAN", null, false, false),
                             new Reply("CRANE", 1.0, true, false));
             assertThat(waits).noneMatch(reason -> reason.is(ReasonCode.ENVIRONMENT_RETRIED));
-            assertThatThrownBy(() -> replies(environment, move("crash")))
-                    .hasMessageContainingAll("failed 3 times", "EXECUTION_ERROR: 'the game crashed'");
+            assertThat(replies(environment, move("crash")))
+                    .containsExactly(new Reply("the game crashed", null, true, true));
+            assertThat(replies(environment, move("12345")))
+                    .containsExactly(new Reply("The action is invalid.", null, true, true));
         }
     }
 
@@ -133,6 +137,50 @@ class OpenEnvPackageTest {
                             "x":{"title":"X","type":"integer"}},"required":["y","x"],"type":"object"}}}]""");
         }
         assertThat(waits).noneMatch(reason -> reason.is(ReasonCode.ENVIRONMENT_RETRIED));
+    }
+
+    /** The action is a subclass of CallToolAction, and the question is in the metadata. */
+    private void handIn(String url) {
+        try (Environment environment = connect(url)) {
+            Opening opening =
+                    environment.play(starts(1), sessions -> sessions.openings().get(0), IDLE);
+
+            assertThat(opening.tools().at("/0/function/parameters/required").toString())
+                    .isEqualTo("[\"size\"]");
+            assertThat(opening.possibleTasks()).containsOnlyKeys("metadata.question");
+            assertThat(replies(environment, new Action("read", "{\"size\": 2}")))
+                    .containsExactly(new Reply("xx", null, false, false));
+        }
+    }
+
+    /** TextArena's number lies between 1 and 20. A search finds it only with the game's feedback. */
+    private void guessNumbers(String url) {
+        try (Environment environment = connect(url)) {
+            Reply last = environment.play(starts(1), OpenEnvPackageTest::search, IDLE);
+
+            assertThat(last.reward()).isEqualTo(1);
+        }
+    }
+
+    private static Reply search(Environment.Sessions sessions) {
+        assertThat(sessions.openings().get(0).observation()).contains("guess the number between 1 and 20");
+        int low = 1;
+        int high = 20;
+        while (true) {
+            int guess = (low + high) / 2;
+            Reply reply = sessions.step(List.of(List.of(move("[" + guess + "]"))))
+                    .get(0)
+                    .get(0);
+            if (reply.isDone()) {
+                return reply;
+            }
+            assertThat(reply.text()).containsOnlyOnce("The target number is");
+            if (reply.text().contains("is higher")) {
+                low = guess + 1;
+            } else {
+                high = guess - 1;
+            }
+        }
     }
 
     private void readFiles(String url) {

@@ -16,6 +16,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.reward.RewardFailed;
@@ -86,7 +88,7 @@ class OpenEnvTest {
 
             assertThat(last)
                     .containsExactly(
-                            List.of(new Reply("", null, true, false)),
+                            List.of(new Reply("", 0.0, true, false)),
                             List.of(),
                             List.of(new Reply("Score 2.", 0.2, false, false)));
             assertThat(server.actions()).isEqualTo(4);
@@ -178,6 +180,19 @@ class OpenEnvTest {
                             "parameters":{"properties":{"y":{"type":"integer"},"x":{"type":"integer"}},\
                             "required":["y","x"],"type":"object"}}}]""");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+                    "verb": {"type": "string"}, "metadata": {}                              | TEXT
+                    "verb": {"type": "string"}, "type": {"const": "say", "default": "say"}  | TEXT
+                    "verb": {"type": "string"}, "x": {"type": "integer", "default": null}   | SCHEMA
+                    "verb": {"type": "integer"}                                             | SCHEMA
+                    """)
+    void shouldPlayInTextOnlyIfAStringIsAllThatAnActionHas(String properties, ActionSpace.Style style) {
+        assertThat(ActionSpace.ofSchema(json("{\"required\": [\"verb\"], \"properties\": {" + properties + "}}"))
+                        .style())
+                .isEqualTo(style);
     }
 
     @Test

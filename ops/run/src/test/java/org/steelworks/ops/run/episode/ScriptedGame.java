@@ -161,7 +161,10 @@ public interface ScriptedGame {
             JsonNode name = action.at("/arguments/name");
             if (!name.isTextual()) {
                 return observation(
-                        json("{\"result\": null, \"error\": {\"message\": \"name is missing\"}}"), null, false);
+                        json(
+                                "{\"result\": null, \"error\": {\"error_type\": \"invalid_args\", \"message\": \"name is missing\"}}"),
+                        null,
+                        false);
             }
             int score = Math.floorMod(Text.score(task, name.asText()) + noise.getAsInt(), 10);
             return toolResult("{\"room\": " + score + "}", score / 10.0, false);

@@ -51,7 +51,8 @@ class WrongObservationTest implements Fuzzed {
         }
         JsonNode data = message.path("data");
         assertThat(ObservationRule.errorText(data)).isNotNull();
-        assertThat(ObservationRule.toolReply(data, "").text()).isNotNull();
+        assertThat(ObservationRule.toolReply(data, new ObservationView("")).text())
+                .isNotNull();
         if (data.at("/observation/tools").isArray()) {
             assertThat(ActionSpace.ofTools(data.at("/observation/tools")).tools())
                     .isNotEmpty();

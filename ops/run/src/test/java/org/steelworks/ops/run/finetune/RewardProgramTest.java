@@ -195,7 +195,7 @@ class RewardProgramTest {
                 "jvm thread; false",
                 "sleep 100 >/dev/null & cat | sh -c \"$LOOP\"; false"
             })
-    void shouldKeepAProgramRunningAndWarnIfItsRepliesCannotBeConfirmed(String launcher, boolean isConfirmed)
+    void shouldKeepAProgramRunningUnlessOnlyItsEndConfirmsAReply(String launcher, boolean isConfirmed)
             throws IOException {
         String definitions = """
                 echo start >> LOG
@@ -210,7 +210,7 @@ class RewardProgramTest {
             assertThat(program.warning().is(ReasonCode.REWARD_UNCONFIRMED)).isEqualTo(!isConfirmed);
             program.finish(RewardProgramTest::noOp);
         }
-        assertThat(startCount()).isEqualTo(1);
+        assertThat(startCount()).isEqualTo(isConfirmed ? 1 : 3);
     }
 
     /** The pause times the fault: it is longer than the wait for a program that was never seen to finish. */
@@ -225,23 +225,29 @@ class RewardProgramTest {
     }
 
     @Test
-    void shouldDoubtEarlierRewardsAfterStrayOutputOfAnUnconfirmedProgram() throws IOException {
-        String script = "sleep 100 & cat | while read line; do echo 1; [ $line = a ] || echo 42; done";
-        try (RewardProgram program = program(script, SHORT_TIMEOUT)) {
+    void shouldNeverTakeALateLineOfAnOpaqueProgramForAReward() throws IOException {
+        String script = "sleep 100 & cat | while read line; do [ $line = a ] || { echo 42; sleep 0.5; }; echo 1; done";
+        try (RewardProgram program = program(script)) {
             assertThat(reward(program, "a", RewardProgramTest::noOp)).isEqualTo(1);
-            assertThatThrownBy(() -> {
-                        reward(program, "b", RewardProgramTest::noOp);
-                        program.finish(RewardProgramTest::noOp);
-                    })
-                    .hasMessageContainingAll("'42'", "the latest rewards may be wrong");
+            assertThatThrownBy(() -> reward(program, "b", RewardProgramTest::noOp))
+                    .hasMessageContaining("'42', and then '1'");
         }
     }
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"while true; do read line; echo ${#line}; done", "line=$(cat); echo ${#line}; exec sleep 100"})
-    void shouldAcceptAProgramThatIgnoresTheEndOfItsInput(String script) throws IOException {
+            strings = {"sleep 100 & cat | while read line; do echo 1; done; wait", "line=$(cat); echo 1; exec sleep 100"
+            })
+    void shouldSayHowToConfirmAnOpaqueProgramThatNeverEnds(String script) throws IOException {
         try (RewardProgram program = program(script, SHORT_TIMEOUT)) {
+            assertThatThrownBy(() -> reward(program, "a", RewardProgramTest::noOp))
+                    .hasMessageContainingAll("does not exit at the end of its input", "steelworks_id");
+        }
+    }
+
+    @Test
+    void shouldAcceptAProgramThatIgnoresTheEndOfItsInput() throws IOException {
+        try (RewardProgram program = program("while true; do read line; echo ${#line}; done", SHORT_TIMEOUT)) {
             assertThat(reward(program, "a", RewardProgramTest::noOp)).isEqualTo(1);
             assertThat(reward(program, "ab", RewardProgramTest::noOp)).isEqualTo(2);
             program.finish(RewardProgramTest::noOp);

@@ -91,7 +91,8 @@ record CheckpointsSection(Html html, Words words) {
                 new Table(html, words.translate("checkpoints.title"), headings, words.translate("checkpoints.none"));
         for (long step : steps) {
             Trust trust = trustAt(step, job, audits);
-            String url = DownloadButton.path(job) + "?step=" + step;
+            String url =
+                    DownloadButton.path(job) + "?step=" + step + (trust.isDoubtful() ? "&allow_doubtful=true" : "");
             List<String> cells = new ArrayList<>(List.of(
                     "#" + Words.count(step),
                     words.badge(trust.state()),

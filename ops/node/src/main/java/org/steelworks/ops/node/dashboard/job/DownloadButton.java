@@ -27,7 +27,7 @@ final class DownloadButton {
         if ((job.trains() ? job.step() > 0 : job.state().ended()) && isAllowed(job, permissions)) {
             String model = job.isDoubtful() ? "action.download.doubtful" : "action.download.model";
             String label = words.translate(job.trains() ? model : "action.download.results");
-            link(html, label, path(job));
+            link(html, label, path(job) + (job.isDoubtful() ? "?allow_doubtful=true" : ""));
         }
     }
 

@@ -17,6 +17,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -72,6 +73,15 @@ public final class RunEvents {
 
     /** Returns the events, newest first. Blocks on disk I/O. */
     public List<RunEvent> of(JobView job, ClusterSnapshot snapshot) {
+        return of(job, snapshot, UnaryOperator.identity());
+    }
+
+    /** Like {@link #of}, for a caller who may not read the job's data. The snapshot must be that caller's too. */
+    public List<RunEvent> withoutFreeText(JobView job, ClusterSnapshot snapshot) {
+        return of(job, snapshot, RunEvent::withoutFreeText);
+    }
+
+    private List<RunEvent> of(JobView job, ClusterSnapshot snapshot, UnaryOperator<RunEvent> shown) {
         String id = job.id().value();
         List<RunEvent> events = new ArrayList<>(snapshot.events().stream()
                 .filter(event -> id.equals(event.job()))
@@ -80,8 +90,8 @@ public final class RunEvents {
         events.forEach(event -> onBoard.merge(untimed(event), 1, Integer::sum));
         for (String line : JobFolder.read(job, List.<String>of(), this::lines)) {
             RunEvent event = parse(line, id);
-            if (event != null && onBoard.merge(untimed(event), -1, Integer::sum) < 0) {
-                events.add(event);
+            if (event != null && onBoard.merge(untimed(shown.apply(event)), -1, Integer::sum) < 0) {
+                events.add(shown.apply(event));
             }
         }
         events.sort(Comparator.comparingLong(RunEvent::timeMs).reversed());
